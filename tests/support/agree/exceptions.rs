@@ -110,7 +110,7 @@ fn phase_plan(base: &Path, expected: &Phase, spec: &PhaseSpec) -> Result<Plan, S
         new_cluster: false,
         cluster_id: None,
         now: newest_record_time(base)
-            .map(|now| now.parse())
+            .map(|now| scenario::moment::parse(&now).ok_or("the time of a record is invalid"))
             .transpose()?,
     };
     let rules: Vec<_> = releases.iter().map(|release| release.rules()).collect();

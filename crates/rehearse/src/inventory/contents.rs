@@ -35,6 +35,8 @@ pub(super) enum Expectation {
     Until(i64),
 }
 
+type Partitions = BTreeMap<(Uuid, i32), (PartitionRecord, i64)>;
+
 /// The replayed entities, each with the offset of its last change. Unlike `MetadataImage`, it tolerates missing or inconsistent records.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Contents {
@@ -46,11 +48,9 @@ pub(super) struct Contents {
     last_partitions: BTreeMap<Uuid, (i64, i32)>,
     tokens: BTreeMap<String, Entity>,
     pub(super) deleted_topics: BTreeSet<Uuid>,
-    /// The partitions by topic id and index. `None` if they are not tracked, which saves time on a large cluster.
-    pub(super) partitions: Option<BTreeMap<(Uuid, i32), PartitionRecord>>,
+    /// The partitions by topic id and index, each with the offset of its last change. `None` if they are not tracked, which saves time on a large cluster.
+    pub(super) partitions: Option<Partitions>,
     registrations: BTreeMap<NodeId, RegisterBrokerRecord>,
-    /// The offset of the last change of each tracked partition.
-    changed_at: BTreeMap<(Uuid, i32), i64>,
     log_configs: LogConfigs,
     pub(super) liveness: Liveness,
     /// The records of an open transaction. The next active controller aborts it.
@@ -96,12 +96,12 @@ impl Contents {
 
     /// Moves into `metadata` the partitions and brokers that it does not have yet, except those of `deleted` topics.
     pub(super) fn add_to(&mut self, metadata: &mut Metadata, deleted: &BTreeSet<Uuid>) {
-        for ((id, number), record) in self.partitions.take().into_iter().flatten() {
+        for ((id, number), partition) in self.partitions.take().into_iter().flatten() {
             if !deleted.contains(&id)
                 && let Some(name) = self.topic_names.get(&id)
             {
                 let entry = metadata.partitions.entry((name.clone(), number));
-                entry.or_insert((record, self.changed_at[&(id, number)]));
+                entry.or_insert(partition);
             }
         }
         for (broker, record) in std::mem::take(&mut self.registrations) {
@@ -134,7 +134,7 @@ impl Contents {
 
     pub(super) fn into_state(mut self) -> State {
         let mut topics: BTreeMap<Uuid, Value> = BTreeMap::new();
-        for ((id, _), partition) in self.partitions.take().into_iter().flatten() {
+        for ((id, _), (partition, _)) in self.partitions.take().into_iter().flatten() {
             let value = topics.entry(id).or_default();
             let replicas: Vec<u8> = partition
                 .replicas
@@ -198,15 +198,13 @@ impl Contents {
                 let last = self.last_partitions.entry(r.topic_id).or_default();
                 *last = (offset, last.1.max(r.partition_id));
                 let key = (r.topic_id, r.partition_id);
-                self.partitions.as_mut()?.insert(key, r);
-                self.changed_at.insert(key, offset);
+                self.partitions.as_mut()?.insert(key, (r, offset));
                 return None;
             }
             MetadataRecord::PartitionChange(r) => {
                 let partitions = self.partitions.as_mut()?;
                 let known = partitions.get_mut(&(r.topic_id, r.partition_id))?;
-                *known = merge(known, &r);
-                self.changed_at.insert((r.topic_id, r.partition_id), offset);
+                *known = (merge(&known.0, &r), offset);
                 return None;
             }
             MetadataRecord::RemoveTopic(r) => (self.remove_topic(r.topic_id)?, Deleted),

@@ -116,11 +116,6 @@ impl History {
         self.members.iter().map(|index| &logs[*index])
     }
 
-    fn snapshots<'a>(&self, logs: &'a [StoredLog]) -> impl Iterator<Item = (i64, &'a Snapshot)> {
-        let all = self.member_logs(logs).flat_map(|log| &log.snapshots);
-        all.map(|(id, snapshot)| (id.offset, snapshot))
-    }
-
     fn merge(&mut self, logs: &[StoredLog]) {
         let members: Vec<&StoredLog> = self.member_logs(logs).collect();
         let snapshot_ends = members.iter().map(|log| log.snapshot_end());
@@ -152,14 +147,13 @@ impl History {
             Hole,
             Batch(&'a Batch),
         }
-        let snapshots = || self.snapshots(logs);
-        let base =
-            snapshots().find(|(offset, snapshot)| snapshot.is_intact && *offset == self.base);
+        let snapshots = || self.member_logs(logs).flat_map(|log| &log.snapshots);
+        let base = snapshots().find(|(id, snapshot)| snapshot.is_intact && id.offset == self.base);
         // The remains of a damaged snapshot may be the only trace of the records in a hole.
-        let damaged = snapshots().filter(|(offset, _)| *offset > self.base);
+        let damaged = snapshots().filter(|(id, _)| id.offset > self.base);
         let snapshots = base.into_iter().chain(damaged);
         let mut parts: Vec<(i64, Part)> = snapshots
-            .map(|(offset, snapshot)| (offset, Part::Snapshot(snapshot)))
+            .map(|(id, snapshot)| (id.offset, Part::Snapshot(snapshot)))
             .collect();
         parts.extend(self.holes.iter().map(|hole| (hole.start, Part::Hole)));
         let batches = self

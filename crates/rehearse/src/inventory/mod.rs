@@ -1,6 +1,6 @@
 //! Lists all data in the input directories, whether or not Kafka's recovery would keep it.
 //!
-//! Reading order: `salvage` (the valid batches of a file, including those after damage), `stored_log` (one metadata log), `history`
+//! Reading order: `framing` and `salvage` (the valid batches of a file, including those after damage), `stored_log` (one metadata log), `history`
 //! (logs that continue each other), `contents` (records replayed into entities), `bootstrap` (records from formatting),
 //! `recorded` (brokers and leaders), `folders` (topic data), `state` (a log at one offset), `obligation` (what must survive), `comparison` (kept or lost),
 //! `audit` (each phase of a run), `log_end` (records that all logs lack), `live` (copies of running nodes), `min_isr` (who set that config).
@@ -15,6 +15,7 @@ mod comparison;
 mod contents;
 mod entity;
 mod folders;
+pub(crate) mod framing;
 mod history;
 mod live;
 mod liveness;
@@ -129,8 +130,8 @@ impl Inventory {
 
     /// Whether a metadata log that a node opens has a valid record at `offset`.
     pub(crate) fn has_record_at(&self, offset: i64) -> bool {
-        let mut logs = self.sources.iter();
-        logs.any(|log| log.is_configured && log.contiguous_end_offset(offset) > offset)
+        self.logs_in_use()
+            .any(|log| log.contiguous_end_offset(offset) > offset)
     }
 
     /// Like [`Self::of`], with the log end offsets of the partition folders.

@@ -3,9 +3,11 @@
 use std::fmt;
 
 use bytes::Bytes;
-use raft_log::batch::{BATCH_OVERHEAD, Batch, LOG_OVERHEAD, MAX_BATCH_SIZE_BYTES, read_batches};
+use raft_log::batch::{BATCH_OVERHEAD, Batch, Checksum, MAX_BATCH_SIZE_BYTES, read_batches};
 use raft_log::{Corrupt, Damage, FileKind};
 use records::NodeId;
+
+use super::framing::{begins_header, first_batch, set_length};
 
 /// A file that cannot be read completely.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -95,19 +97,9 @@ pub(super) fn batches_and_gaps<'a>(
     })
 }
 
-/// The bytes of the batch length in the header. The CRC does not cover them.
-const LENGTH_FIELD: std::ops::Range<usize> = 8..LOG_OVERHEAD;
-const MAGIC_POSITION: usize = 16;
-/// Producer id, producer epoch and base sequence, which are all -1 in a metadata log.
-const PRODUCER: std::ops::Range<usize> = 43..57;
-
 /// Whether a valid batch begins at byte `at`. The fixed fields are compared first, to avoid a checksum at each position.
 fn begins_batch(bytes: &Bytes, at: usize) -> bool {
-    bytes.get(at..at + BATCH_OVERHEAD).is_some_and(|header| {
-        header[MAGIC_POSITION] == 2
-            && header[PRODUCER].iter().all(|byte| *byte == 0xff)
-            && matches!(read_batches("", bytes, at as u64).next(), Some(Ok(_)))
-    })
+    begins_header(&bytes[at..]) && first_batch(&bytes.slice(at..), Checksum::Verify).is_some()
 }
 
 /// Whether `tail` is a partially written batch. A complete batch with a corrupted length field also extends past the end of the file, but
@@ -115,8 +107,8 @@ fn begins_batch(bytes: &Bytes, at: usize) -> bool {
 fn is_torn(corrupt: &Corrupt, tail: &[u8]) -> bool {
     let is_complete = || {
         let mut batch = tail.to_vec();
-        batch[LENGTH_FIELD].copy_from_slice(&((tail.len() - LOG_OVERHEAD) as i32).to_be_bytes());
-        matches!(read_batches("", &batch.into(), 0).next(), Some(Ok(_)))
+        set_length(&mut batch);
+        first_batch(&batch.into(), Checksum::Verify).is_some()
     };
     corrupt.damage == Damage::Torn
         && tail.len() <= MAX_BATCH_SIZE_BYTES

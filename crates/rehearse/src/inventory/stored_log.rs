@@ -8,12 +8,12 @@ use bytes::Bytes;
 use disk::path;
 use invariants::is_no_op;
 use invariants::logs::batch_hash;
+use itertools::Itertools as _;
 use node::NodeConfig;
 use raft_log::batch::{BATCH_OVERHEAD, Batch};
 use raft_log::checkpoint::parse_name;
 use raft_log::log::METADATA_LOG_DIR_NAME;
-use raft_log::quorum_state::{self};
-use raft_log::{FileKind, leader_epochs, legacy};
+use raft_log::{FileKind, leader_epochs, legacy, quorum_state};
 use records::control::ControlRecord;
 use records::{NodeId, OffsetAndEpoch};
 use world::SimDisk;
@@ -366,23 +366,15 @@ impl StoredLog {
     }
 
     fn read_snapshot(&mut self, file: String, bytes: &Bytes) -> Snapshot {
-        let (mut batches, mut first_error) = (Vec::new(), None);
-        for entry in batches_and_gaps(&file, bytes) {
-            match entry {
-                Ok(batch) => batches.push(batch),
-                Err(gap) => first_error = first_error.or(Some(gap.reason)),
-            }
-        }
-        let control = |batch: Option<&Batch>| {
-            batch
-                .filter(|batch| batch.is_control())?
-                .control_records()
-                .ok()
-        };
-        let has_footer = matches!(
-            control(batches.last()).as_deref(),
-            Some([.., ControlRecord::SnapshotFooter(_)])
-        );
+        let (batches, gaps): (Vec<_>, Vec<_>) = batches_and_gaps(&file, bytes).partition_result();
+        let mut first_error = gaps.into_iter().next().map(|gap| gap.reason);
+        let has_footer = batches.last().is_some_and(|last| {
+            last.is_control()
+                && matches!(
+                    last.control_records().as_deref(),
+                    Ok([.., ControlRecord::SnapshotFooter(_)])
+                )
+        });
         // Older releases wrote bootstrap.checkpoint without header and footer.
         let is_unframed = path::file_name(&file) == legacy::FILE_NAME
             && batches.first().is_some_and(|first| !first.is_control());

@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 use terminal::Diagnosis;
 use world::unloaded_copies::is_in_nested_log_dir;
 
-use super::collect_format::{self as format, Directory, Folder, Log, Manifest};
+use super::collect_format::{self as format, CollectArchive, Directory, Folder, Log};
 use super::host_copy::missing_directory;
 use super::node_properties::NodeProperties;
 use super::setting::Setting;
@@ -20,20 +20,6 @@ use crate::input::{EntryFilter, ScannedDirectory};
 
 /// The end of the year 9999.
 const MAX_TIME_MS: i64 = 253_402_300_799_999;
-
-/// A complete archive of a supported version.
-#[derive(Debug)]
-pub(super) struct CollectArchive {
-    pub(super) manifest: Manifest,
-    /// The content of each directory, in manifest order.
-    contents: Vec<Content>,
-}
-
-#[derive(Debug, Default)]
-struct Content {
-    files: Vec<(String, Bytes)>,
-    folders: Vec<Folder>,
-}
 
 /// The tar members that have not been consumed yet, by name.
 struct Members(BTreeMap<String, Bytes>);
@@ -49,17 +35,17 @@ impl Members {
         serde_json::from_slice(&self.take(name)?).map_err(|error| format!("{name}: {error}"))
     }
 
-    fn take_content(&mut self, index: usize, directory: &Directory) -> Result<Content, String> {
-        let mut content = Content::default();
+    /// Moves the files and the folders of a directory into it.
+    fn fill(&mut self, index: usize, directory: &mut Directory) -> Result<(), String> {
         for path in &directory.copied {
             let file = self.take(&format::file_member(index, path))?;
-            content.files.push((path.clone(), file));
+            directory.files.push((path.clone(), file));
         }
         for chunk in 0..directory.chunk_count {
             let folders: Vec<Folder> = self.parse(&format::chunk_member(index, chunk))?;
-            content.folders.extend(folders);
+            directory.folders.extend(folders);
         }
-        let folder_paths = content.folders.iter().flat_map(|folder| {
+        let folder_paths = directory.folders.iter().flat_map(|folder| {
             let misnamed = match &folder.log {
                 Some(Log::Known(log)) => log.misnamed.as_slice(),
                 _ => &[],
@@ -72,7 +58,7 @@ impl Members {
         if let Some(name) = chain!(folder_paths, listed, logs).find(is_invalid) {
             return Err(format!("`{name}` is not a path in a log directory"));
         }
-        Ok(content)
+        Ok(())
     }
 }
 
@@ -131,19 +117,19 @@ impl CollectArchive {
             .at(file)
             .advice("use the kraftsim that collected it, or a newer one"));
         }
-        let manifest: Manifest = members.parse(format::MANIFEST_MEMBER).map_err(corrupt)?;
-        if !(0..=MAX_TIME_MS).contains(&manifest.collection.time_ms) {
+        let mut archive: Self = members.parse(format::MANIFEST_MEMBER).map_err(corrupt)?;
+        if !(0..=MAX_TIME_MS).contains(&archive.collection.time_ms) {
             return Err(corrupt("its time is out of range".to_owned()));
         }
-        let directories = manifest.directories.iter().enumerate();
-        let contents = directories.map(|(index, directory)| members.take_content(index, directory));
-        let contents = contents.collect::<Result<_, _>>().map_err(corrupt)?;
-        Ok(CollectArchive { manifest, contents })
+        for (index, directory) in archive.directories.iter_mut().enumerate() {
+            members.fill(index, directory).map_err(corrupt)?;
+        }
+        Ok(archive)
     }
 
     pub(super) fn unloaded_copies(&self) -> Vec<String> {
         let (log_dirs, mut copies) = (self.paths(Vec::new()), Vec::new());
-        for dir in &self.manifest.directories {
+        for dir in &self.directories {
             let marked = dir
                 .listed
                 .keys()
@@ -158,8 +144,8 @@ impl CollectArchive {
 
     /// The configuration, with each property's file and line on the host.
     pub(super) fn properties(&self) -> NodeProperties {
-        let (configuration, mut properties) =
-            (&self.manifest.configuration, NodeProperties::default());
+        let configuration = &self.configuration;
+        let mut properties = NodeProperties::default();
         properties.file = Some(configuration.file.clone());
         for property in &configuration.properties {
             let setting = Setting::property(&property.key, &configuration.file, property.line);
@@ -169,17 +155,15 @@ impl CollectArchive {
         properties
     }
 
-    fn existing_dirs(&self) -> impl Iterator<Item = (&Directory, &Content)> {
-        self.manifest
-            .directories
+    fn existing_dirs(&self) -> impl Iterator<Item = &Directory> {
+        self.directories
             .iter()
-            .zip(&self.contents)
-            .filter(|(directory, _)| !directory.is_missing)
+            .filter(|directory| !directory.is_missing)
     }
 
     /// The `configured` directories, followed by the others in the archive.
     pub(super) fn paths(&self, mut configured: Vec<String>) -> Vec<String> {
-        for (directory, _) in self.existing_dirs() {
+        for directory in self.existing_dirs() {
             let is_same = |dir: &String| path::clean(dir) == path::clean(&directory.path);
             if !configured.iter().any(is_same) {
                 configured.push(directory.path.clone());
@@ -189,7 +173,7 @@ impl CollectArchive {
     }
 
     pub(super) fn file_sizes(&self) -> Vec<(String, u64)> {
-        let files = self.contents.iter().flat_map(|content| &content.files);
+        let files = self.directories.iter().flat_map(|dir| &dir.files);
         files
             .map(|(path, content)| (path.clone(), content.len() as u64))
             .collect()
@@ -197,8 +181,8 @@ impl CollectArchive {
 
     /// The path and the offset summary of each partition folder.
     pub(super) fn logs(&self) -> impl Iterator<Item = (String, Log)> {
-        self.existing_dirs().flat_map(|(directory, content)| {
-            content.folders.iter().filter_map(|folder| {
+        self.existing_dirs().flat_map(|directory| {
+            directory.folders.iter().filter_map(|folder| {
                 let path = path::join(&directory.path, &folder.name);
                 Some((path, folder.log.clone()?))
             })
@@ -206,15 +190,14 @@ impl CollectArchive {
     }
 
     pub(super) fn has_segments(&self) -> bool {
-        self.existing_dirs()
-            .any(|(directory, _)| directory.has_segments)
+        self.existing_dirs().any(|directory| directory.has_segments)
     }
 
     /// The path of a log directory that both archives contain; `None` if they share none.
     pub(super) fn shared_directory(&self, other: &CollectArchive) -> Option<&String> {
-        let others = &other.manifest.directories;
+        let others = &other.directories;
         let is_shared = |identity| others.iter().any(|dir| dir.identity == Some(identity));
-        let mut own = self.manifest.directories.iter();
+        let mut own = self.directories.iter();
         Some(&own.find(|dir| dir.identity.is_some_and(is_shared))?.path)
     }
 
@@ -222,28 +205,24 @@ impl CollectArchive {
     pub(super) fn read(&self, dir: &str, select: &mut EntryFilter) -> ScannedDirectory {
         let contents = self
             .existing_dirs()
-            .find(|(directory, _)| path::clean(&directory.path) == path::clean(dir))
-            .map(|(directory, content)| content.read(directory, &mut |entry| select(dir, entry)))
+            .find(|directory| path::clean(&directory.path) == path::clean(dir))
+            .map(|directory| directory.read(&mut |entry| select(dir, entry)))
             .ok_or_else(|| missing_directory(dir));
         ScannedDirectory::new(dir.to_owned(), dir.to_owned(), contents)
     }
 }
 
-impl Content {
-    fn read(
-        &self,
-        directory: &Directory,
-        select: &mut dyn FnMut(&Candidate) -> ReadPolicy,
-    ) -> TreeContents {
+impl Directory {
+    fn read(&self, select: &mut dyn FnMut(&Candidate) -> ReadPolicy) -> TreeContents {
         let mut tree = TreeContents::default();
-        let via = if directory.has_links {
+        let via = if self.has_links {
             Via::Link
         } else {
             Via::Direct
         };
         let mut select = |path: &str, kind| select(&Candidate { path, kind, via });
         let folders = self.folders.iter().map(|folder| &folder.name);
-        for path in folders.chain(&directory.metadata_logs) {
+        for path in folders.chain(&self.metadata_logs) {
             match select(path, EntryKind::Directory) {
                 ReadPolicy::Whole => tree.add_directory(path),
                 ReadPolicy::File | ReadPolicy::Openable => {
@@ -259,7 +238,7 @@ impl Content {
         });
         let copied = chain(self.files.clone(), inline_files)
             .map(|(path, content)| (path, content.len() as u64, content));
-        let listed = directory
+        let listed = self
             .listed
             .iter()
             .filter(|(path, _)| !path.ends_with(super::old::COPY_MARKER))
@@ -272,7 +251,7 @@ impl Content {
                 });
             }
         }
-        for (path, reason) in &directory.unreadable {
+        for (path, reason) in &self.unreadable {
             tree.add_skipped(path, reason);
         }
         tree

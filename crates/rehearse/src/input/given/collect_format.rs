@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use bytes::Bytes;
 use disk::path;
 use disk::tree::SkippedEntry;
 use raft_log::SegmentOffsets;
@@ -14,10 +15,10 @@ use crate::UnreadFolder;
 pub(super) const VERSION: u64 = 1;
 /// The first member, which holds the version as a decimal number.
 pub(super) const VERSION_MEMBER: &str = "kraftsim-collect-version";
-/// The last member, which holds the [`Manifest`].
+/// The last member, which holds the serialized [`CollectArchive`].
 pub(super) const MANIFEST_MEMBER: &str = "manifest.json";
 
-/// The tar member name of a copied file. `directory` is an index into [`Manifest::directories`].
+/// The tar member name of a copied file. `directory` is an index into [`CollectArchive::directories`].
 pub(super) fn file_member(directory: usize, path: &str) -> String {
     format!("directories/{directory}/{path}")
 }
@@ -37,8 +38,9 @@ pub struct Collection {
     pub was_running: bool,
 }
 
+/// The content of an archive. Its serialized form is the manifest, which leaves out what the other members hold.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct Manifest {
+pub(super) struct CollectArchive {
     pub(super) notice: String,
     pub(super) collection: Collection,
     #[serde(default)]
@@ -47,7 +49,7 @@ pub(super) struct Manifest {
     pub(super) directories: Vec<Directory>,
 }
 
-impl Manifest {
+impl CollectArchive {
     /// The unreadable files of all directories, with their paths on the host.
     pub(super) fn unreadable(&self) -> Vec<SkippedEntry> {
         let unreadable = self.directories.iter().flat_map(|directory| {
@@ -100,6 +102,12 @@ pub(super) struct Directory {
     /// The host paths of the files and folders in or around the directory that may hold its records, but were not collected.
     #[serde(default, rename = "unowned_folders")]
     pub(super) unloaded_copies: Vec<String>,
+    /// The content of the `copied` files, once the archive has been read.
+    #[serde(skip)]
+    pub(super) files: Vec<(String, Bytes)>,
+    /// The content of the chunks, once the archive has been read.
+    #[serde(skip)]
+    pub(super) folders: Vec<Folder>,
 }
 
 impl Directory {
@@ -124,19 +132,20 @@ pub(super) struct Folder {
 #[serde(rename_all = "kebab-case")]
 #[expect(clippy::large_enum_variant, reason = "nearly every log is known")]
 pub(super) enum Log {
-    Known(KnownLog),
+    Known(#[serde(with = "KnownLog")] SegmentOffsets),
     Unknown(UnreadFolder),
 }
 
 /// The serialized offset summary of a partition's log. [`SegmentOffsets`] documents the fields.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct KnownLog {
-    pub(super) offsets: Range<i64>,
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "SegmentOffsets")]
+struct KnownLog {
+    offsets: Range<i64>,
     gaps: Vec<Range<i64>>,
     #[serde(default)]
     truncated: Vec<Range<i64>>,
-    pub(super) torn_end: Option<i64>,
-    pub(super) misnamed: Vec<String>,
+    torn_end: Option<i64>,
+    misnamed: Vec<String>,
     excess: Vec<(String, u64, bool)>,
     #[serde(default)]
     skips_offsets: bool,
@@ -148,7 +157,7 @@ pub(super) struct KnownLog {
     misordered_batch: Option<(String, u64)>,
     #[serde(default)]
     samples: Vec<((i64, i32), u16)>,
-    #[serde(default)]
+    #[serde(default, getter = "is_verified")]
     is_verified: bool,
     #[serde(default)]
     timestamps: Option<(i64, i64)>,
@@ -156,34 +165,12 @@ pub(super) struct KnownLog {
     later_segment_bytes: Option<u64>,
 }
 
-impl From<Result<SegmentOffsets, UnreadFolder>> for Log {
-    fn from(summary: Result<SegmentOffsets, UnreadFolder>) -> Self {
-        let stored = summary.map(|summary| KnownLog {
-            offsets: summary.offsets,
-            gaps: summary.gaps,
-            truncated: summary.truncated,
-            torn_end: summary.torn_end,
-            misnamed: summary.misnamed,
-            excess: summary.excess,
-            skips_offsets: summary.skips_offsets,
-            batch_after_gap: summary.batch_after_gap,
-            unframed_batch: summary.unframed_batch,
-            misordered_batch: summary.misordered_batch,
-            samples: summary.samples,
-            is_verified: !summary.has_unverified_batches,
-            timestamps: summary.timestamps,
-            later_segment_bytes: summary.later_segment_bytes,
-        });
-        stored.map_or_else(Log::Unknown, Log::Known)
-    }
+fn is_verified(summary: &SegmentOffsets) -> bool {
+    !summary.has_unverified_batches
 }
 
-impl From<Log> for Result<SegmentOffsets, UnreadFolder> {
-    fn from(log: Log) -> Self {
-        let stored = match log {
-            Log::Known(stored) => stored,
-            Log::Unknown(reason) => return Err(reason),
-        };
+impl From<KnownLog> for SegmentOffsets {
+    fn from(stored: KnownLog) -> Self {
         let mut summary = SegmentOffsets::from(stored.offsets);
         summary.gaps = stored.gaps;
         summary.truncated = stored.truncated;
@@ -198,6 +185,6 @@ impl From<Log> for Result<SegmentOffsets, UnreadFolder> {
         summary.has_unverified_batches = !stored.is_verified;
         summary.timestamps = stored.timestamps;
         summary.later_segment_bytes = stored.later_segment_bytes;
-        Ok(summary)
+        summary
     }
 }

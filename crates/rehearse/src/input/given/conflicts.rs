@@ -51,7 +51,7 @@ fn is_self_contained(node: &Node, nodes: &[Node]) -> bool {
         && !source.not_checked.iter().any(|item| {
             matches!(
                 item,
-                UncheckedInput::CustomCommand { .. } | UncheckedInput::UnsetVariables { .. }
+                UncheckedInput::CustomCommand(_) | UncheckedInput::UnsetVariables(_)
             )
         })
 }

@@ -7,13 +7,11 @@ use config::ServerConfig;
 use disk::path;
 use disk::tree::{Budget, SkippedEntry};
 use files::read_local_tree;
-use itertools::Itertools as _;
 use terminal::Diagnosis;
 
-use super::collect_archive::CollectArchive;
-use super::collect_format::VERSION_MEMBER;
+use super::collect_format::{CollectArchive, VERSION_MEMBER};
 use super::container::mounts::Mount;
-use super::host_copy::{HostCopy, LocatedDir, missing_directory};
+use super::host_copy::{HostCopy, missing_directory};
 use super::node_source::NodeSource;
 use super::ownership::{Owner, Place, owner};
 use super::{metadata_logs, neighbours};
@@ -30,7 +28,7 @@ pub(super) struct Node {
 pub(super) enum Directories {
     /// Each directory path in the node's file system, with the mount that stores the directory.
     Local(Vec<(String, Mount)>),
-    Copied(HostCopy, Vec<LocatedDir>),
+    Copied(HostCopy),
     /// A `kraftsim collect` archive, with the directory paths in the node's file system.
     Archive(Arc<CollectArchive>, Vec<String>),
 }
@@ -60,8 +58,6 @@ impl Directories {
             let paths = archive.paths(dirs);
             return Ok(Self::Archive(archive, paths));
         }
-        let service = source.service();
-        let mounts = service.map_or_default(|service| service.mounts.clone());
         // Ignore `copy` if it is the source of a bind mount, because the mounts already map each directory to its host path.
         let is_bind_source = |copy: &&str| {
             let canonicalize = |path: &str| Path::new(path).canonicalize().ok();
@@ -69,22 +65,15 @@ impl Directories {
             dirs.iter()
                 .all(|dir| matches!(source.mount(dir), Some(Mount::Bind(_))))
                 && copy_path.is_some()
-                && mounts
+                && source
+                    .mounts()
                     .values()
                     .filter_map(Mount::host_path)
                     .any(|root| canonicalize(root) == copy_path)
         };
         if let Some(copy) = copy.filter(|copy| !is_bind_source(copy)) {
-            let copy = HostCopy::open(copy)?;
             let host_paths: Vec<String> = dirs.iter().map(|dir| source.host_path(dir)).collect();
-            let mut dirs_in_copy = copy
-                .locate(&dirs)
-                .or_else(|error| copy.locate(&host_paths).map_err(|_| error))?;
-            dirs_in_copy.extend(copy.other_log_dirs(&dirs_in_copy, config.node_id));
-            for (directory, dir) in dirs_in_copy.iter_mut().zip(dirs) {
-                directory.dir = dir;
-            }
-            return Ok(Self::Copied(copy, dirs_in_copy));
+            return HostCopy::open(copy, config.node_id, &dirs, &host_paths).map(Self::Copied);
         }
         if let Some(failure) = &source.local_provider_error {
             return Err(failure.clone());
@@ -105,7 +94,7 @@ impl Directories {
     /// The folders that may hold records of the node, but that the walk of its directories does not meet.
     pub(super) fn copies_outside(&self, source: &NodeSource, config: &ServerConfig) -> Vec<String> {
         let mounts = match self {
-            Self::Copied(host, located_dirs) => return host.unloaded_folders(located_dirs),
+            Self::Copied(copy) => return copy.unloaded_folders(),
             Self::Archive(archive, _) => return archive.unloaded_copies(),
             Self::Local(mounts) => mounts,
         };
@@ -120,8 +109,7 @@ impl Directories {
             let is_read = |dir: &String| {
                 mounts
                     .iter()
-                    .map(|(_, mount)| mount)
-                    .contains(&source.storage_of(dir))
+                    .any(|(_, mount)| *mount == source.storage_of(dir))
             };
             let unknown = mounted_logs(source, config).into_iter();
             let unknown = unknown.filter(|(dir, owner)| *owner == Owner::Unknown && !is_read(dir));
@@ -161,7 +149,7 @@ impl Directories {
         match self {
             Self::Local(dir_mounts) => dir_mounts.iter().map(|(dir, _)| dir.clone()).collect(),
             Self::Archive(_, paths) => paths.clone(),
-            Self::Copied(_, dirs) => dirs.iter().map(|entry| entry.dir.clone()).collect(),
+            Self::Copied(copy) => copy.paths(),
         }
     }
 
@@ -171,7 +159,7 @@ impl Directories {
         match self {
             Self::Local(dir_mounts) => dir_mounts.iter().map(canonicalize).collect(),
             Self::Archive(_, paths) => vec![None; paths.len()],
-            Self::Copied(copy, dirs) => dirs.iter().map(|dir| copy.real_path(dir)).collect(),
+            Self::Copied(copy) => copy.real_paths(),
         }
     }
 
@@ -179,9 +167,7 @@ impl Directories {
     pub(super) fn location(&self, dir: &str) -> Option<(Option<&Path>, String)> {
         match self {
             Self::Archive(..) => None,
-            Self::Copied(copy, dirs) => {
-                Some(copy.location(dirs.iter().find(|directory| directory.dir == dir)?))
-            }
+            Self::Copied(copy) => copy.location(dir),
             Self::Local(mounts) => {
                 let (_, mount) = mounts.iter().find(|(path, _)| path == dir)?;
                 Some((None, mount.host_path()?.to_owned()))
@@ -193,7 +179,7 @@ impl Directories {
     pub(super) fn oversized_files(&self, budget: &mut Budget) -> Vec<SkippedEntry> {
         let files: Vec<(String, u64)> = match self {
             Self::Archive(archive, _) => archive.file_sizes(),
-            Self::Copied(copy, dirs) => dirs.iter().flat_map(|dir| copy.log_files(dir)).collect(),
+            Self::Copied(copy) => copy.log_files(),
             Self::Local(dir_mounts) => {
                 let host_paths = dir_mounts.iter().filter_map(|(_, mount)| mount.host_path());
                 host_paths.flat_map(metadata_logs::files).collect()
@@ -217,7 +203,7 @@ impl Directories {
             Self::Archive(archive, paths) => {
                 paths.iter().map(|dir| archive.read(dir, select)).collect()
             }
-            Self::Copied(copy, dirs_in_copy) => copy.read(dirs_in_copy, budget, select),
+            Self::Copied(copy) => copy.read(budget, select),
             Self::Local(dir_mounts) => {
                 let read = |(dir, mount): &(String, Mount)| {
                     let tree = match mount.host_path() {
@@ -239,9 +225,8 @@ impl Directories {
 fn mounted_logs(source: &NodeSource, config: &ServerConfig) -> Vec<(String, Owner)> {
     let dirs = config.all_directories();
     let configured = dirs.iter().map(|dir| (dir.clone(), source.storage_of(dir)));
-    let mounts = source.service().map(|service| service.mounts.clone());
     let mut logs = Vec::new();
-    for (target, mount) in configured.chain(mounts.unwrap_or_default()) {
+    for (target, mount) in configured.chain(source.mounts()) {
         let Mount::Bind(root) = mount else {
             continue;
         };

@@ -18,6 +18,7 @@ use super::entry_point_exit::Exit;
 use super::node_source::{Container, NodeSource};
 use super::not_checked::UncheckedInput;
 use super::storage;
+use crate::lists::non_empty;
 
 const ADVERTISED: &str = "KAFKA_ADVERTISED_LISTENERS";
 
@@ -36,9 +37,7 @@ pub(super) fn run(
         }
         let not_checked = &mut source.not_checked;
         not_checked.extend(unwritable_mounts(container, config));
-        if !parts.is_empty() {
-            not_checked.push(UncheckedInput::ComposeParts { parts });
-        }
+        not_checked.extend(non_empty(parts).map(UncheckedInput::ComposeParts));
     }
     storage::format(source, config, disk, clock_ms)
 }

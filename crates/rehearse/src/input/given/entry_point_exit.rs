@@ -2,18 +2,19 @@
 
 use super::container::image::Image;
 use crate::diagnose::Cause;
+use crate::verdict::EarlyExit;
 
 /// Why a container or a start script exits before Kafka starts.
 #[derive(Clone, Debug)]
-pub(crate) struct Exit {
-    pub(crate) cause: Cause,
-    pub(crate) problem: String,
+pub(super) struct Exit {
+    pub(super) cause: Cause,
+    pub(super) problem: String,
     /// The change that lets the node start.
-    pub(crate) advice: String,
+    pub(super) advice: String,
     /// Whether a container's entry point failed, rather than the start script that `--cluster-id` or `--new-cluster` simulates.
-    pub(crate) is_container: bool,
+    pub(super) is_container: bool,
     /// Whether the storage tool has refused to format.
-    pub(crate) is_of_format: bool,
+    pub(super) is_of_format: bool,
 }
 
 impl Exit {
@@ -25,6 +26,17 @@ impl Exit {
             advice: advice.into(),
             is_container: image.is_some(),
             is_of_format: false,
+        }
+    }
+}
+
+impl From<Exit> for EarlyExit {
+    fn from(exit: Exit) -> Self {
+        EarlyExit {
+            cause: exit.cause,
+            text: format!("{}; {}", exit.problem, exit.advice),
+            is_container: exit.is_container,
+            is_of_format: exit.is_of_format,
         }
     }
 }

@@ -15,6 +15,7 @@ use super::node_source::{NodeSource, Participation};
 use super::not_checked::UncheckedInput;
 use super::validation::zookeeper_mode_error;
 use crate::input::config_file::read_bytes;
+use crate::lists::non_empty;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Format {
@@ -209,10 +210,10 @@ fn compose_nodes(
     let unreadable = unreadable.iter().map(|(name, _)| format!("service {name}"));
     let describe = |name| format!("service {name} in ZooKeeper mode");
     let zookeeper_services = zookeeper_services.iter().map(describe);
-    let parts: Vec<_> = unreadable.chain(zookeeper_services).collect();
+    let parts = non_empty(unreadable.chain(zookeeper_services));
     first
         .not_checked
-        .extend((!parts.is_empty()).then_some(UncheckedInput::ComposeParts { parts }));
+        .extend(parts.map(UncheckedInput::ComposeParts));
     if !others.is_empty() && selected.is_none() {
         let others = others.join(", ");
         first.notes.push(format!(
@@ -244,9 +245,9 @@ pub(super) fn select(
         }
     }
     if let Some(first) = nodes.first_mut() {
-        first.not_checked.extend(
-            (!brokers.is_empty()).then_some(UncheckedInput::BrokerServices { services: brokers }),
-        );
+        first
+            .not_checked
+            .extend(non_empty(brokers).map(UncheckedInput::BrokerServices));
         first.not_checked.extend(stopped);
     }
     nodes

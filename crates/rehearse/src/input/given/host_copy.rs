@@ -26,29 +26,29 @@ const SYMLINK_SKIP_REASON: &str = "a symbolic link, whose target on this machine
 const MARKER_FILES: [&str; 2] = [meta_properties::FILE_NAME, METADATA_LOG_DIR_NAME];
 
 /// A copy of a host's files, with the log directories found in it.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct HostCopy {
     /// The path given with `--data`.
     path: String,
-    kind: CopyKind,
+    /// `None` if the copy is a directory.
+    archive: Option<ArchiveListing>,
+    /// The configured directories of the node, followed by its other log directories.
+    dirs: Vec<LocatedDir>,
     logs: MetadataLogs,
     /// The folders that may hold segments or snapshots, by relative path. Those in log directories may be left out.
     record_folders: BTreeSet<String>,
 }
 
 #[derive(Debug)]
-enum CopyKind {
-    Directory,
-    Archive {
-        file: PathBuf,
-        /// The selected directory in the archive; empty for the whole archive.
-        subdir: String,
-        /// The directories in the copy, by relative path.
-        directories: BTreeMap<String, DirKind>,
-        /// The files of all metadata logs with their sizes, by relative path.
-        log_files: Vec<(String, u64)>,
-        skipped: Vec<SkippedEntry>,
-    },
+struct ArchiveListing {
+    file: PathBuf,
+    /// The selected directory in the archive; empty for the whole archive.
+    subdir: String,
+    /// The directories in the copy, by relative path.
+    directories: BTreeMap<String, DirKind>,
+    /// The files of all metadata logs with their sizes, by relative path.
+    log_files: Vec<(String, u64)>,
+    skipped: Vec<SkippedEntry>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -61,38 +61,68 @@ enum DirKind {
 
 /// A configured log directory, with its location in the copy.
 #[derive(Clone, Debug)]
-pub(super) struct LocatedDir {
+struct LocatedDir {
     /// The path on the original host.
-    pub(super) dir: String,
+    dir: String,
     /// Path in the copy; empty if the copy itself is this directory.
     subpath: String,
     dir_kind: DirKind,
 }
 
 impl HostCopy {
-    pub(super) fn open(copy_path: &str) -> Result<Self, Diagnosis> {
+    /// Finds the directories of `node` in the copy, by their configured paths `dirs`, or else by the `host_paths` of these.
+    pub(super) fn open(
+        copy_path: &str,
+        node: NodeId,
+        dirs: &[String],
+        host_paths: &[String],
+    ) -> Result<Self, Diagnosis> {
+        let mut copy = Self::list(copy_path)?;
+        copy.dirs = copy
+            .locate(dirs)
+            .or_else(|error| copy.locate(host_paths).map_err(|_| error))?;
+        for (subpath, ids) in &copy.logs {
+            let is_own = owner(node, &[], Place::Given, ids.as_ref()) == Owner::Own;
+            if is_own && copy.dirs.iter().all(|dir| dir.subpath != *subpath) {
+                copy.dirs.push(LocatedDir {
+                    dir: copy.host_path(subpath),
+                    subpath: subpath.clone(),
+                    dir_kind: DirKind::LogDirectory,
+                });
+            }
+        }
+        for (directory, dir) in copy.dirs.iter_mut().zip(dirs) {
+            directory.dir.clone_from(dir);
+        }
+        Ok(copy)
+    }
+
+    fn list(copy_path: &str) -> Result<Self, Diagnosis> {
         let invalid_copy = |why: String| {
             Diagnosis::new(format!("this is not a copy of a host's directories: {why}"))
                 .at(copy_path)
         };
-        let (path, mut record_folders) = (copy_path.to_owned(), BTreeSet::new());
+        let mut copy = HostCopy {
+            path: copy_path.to_owned(),
+            ..HostCopy::default()
+        };
+        let HostCopy {
+            logs,
+            record_folders,
+            ..
+        } = &mut copy;
         if Path::new(copy_path).is_dir() {
-            let logs = metadata_logs::find_all(Path::new(copy_path));
+            *logs = metadata_logs::find_all(Path::new(copy_path));
             if !logs.contains_key("") {
-                record_folders =
+                *record_folders =
                     subfolders::record_folders(copy_path, |dir| !logs.contains_key(dir));
             }
-            return Ok(HostCopy {
-                path,
-                kind: CopyKind::Directory,
-                logs,
-                record_folders,
-            });
+            return Ok(copy);
         }
         server_log::reject_if_server_log(Path::new(copy_path))?;
         let (file, subdir) = archive::split(Path::new(copy_path)).map_err(invalid_copy)?;
         let mut directories = BTreeMap::new();
-        let (mut logs, mut log_files) = (MetadataLogs::new(), Vec::new());
+        let mut log_files = Vec::new();
         let mut index_entry = |entry: &Candidate| {
             let Some(path) = archive::strip_subdir(entry.path, &subdir) else {
                 return ReadPolicy::Ignore;
@@ -131,23 +161,18 @@ impl HostCopy {
                 logs.insert(path::parent(member).to_owned(), ids);
             }
         }
-        let kind = CopyKind::Archive {
+        copy.archive = Some(ArchiveListing {
             file,
             subdir,
             directories,
             log_files,
             skipped,
-        };
-        Ok(HostCopy {
-            path,
-            kind,
-            logs,
-            record_folders,
-        })
+        });
+        Ok(copy)
     }
 
     /// Locates the configured directories in the copy, whose root may correspond to any prefix that their paths have in common.
-    pub(super) fn locate(&self, dirs: &[String]) -> Result<Vec<LocatedDir>, Diagnosis> {
+    fn locate(&self, dirs: &[String]) -> Result<Vec<LocatedDir>, Diagnosis> {
         let names: Vec<Vec<String>> = dirs.iter().map(|dir| components(dir)).collect();
         let (mut links, mut best, mut best_score) = (Vec::new(), None, (0, 0));
         for prefix_len in 0..=common_prefix_len(&names) {
@@ -175,67 +200,67 @@ impl HostCopy {
         best.ok_or_else(|| self.not_found_error(dirs, &links))
     }
 
-    /// The log directories that are not among `located_dirs`, and do not belong to another node.
-    pub(super) fn other_log_dirs(
-        &self,
-        located_dirs: &[LocatedDir],
-        node: NodeId,
-    ) -> Vec<LocatedDir> {
-        let others = self.logs.iter().filter(|(subpath, ids)| {
-            owner(node, &[], Place::Given, ids.as_ref()) == Owner::Own
-                && located_dirs.iter().all(|dir| dir.subpath != **subpath)
+    /// The directory paths in the node's file system.
+    pub(super) fn paths(&self) -> Vec<String> {
+        self.dirs.iter().map(|entry| entry.dir.clone()).collect()
+    }
+
+    /// Maps a path in the copy to the path on the host, as the first directory shows it.
+    fn host_path(&self, subpath: &str) -> String {
+        let root = self.dirs.first().and_then(|first| {
+            let dir = path::normalize(&first.dir);
+            dir.strip_suffix(&first.subpath).map(str::to_owned)
         });
-        let others = others.map(|(subpath, _)| LocatedDir {
-            dir: host_path(located_dirs, subpath),
-            subpath: subpath.clone(),
-            dir_kind: DirKind::LogDirectory,
-        });
-        others.collect()
+        path::clean(&path::join(&root.unwrap_or_default(), subpath))
     }
 
     /// Finds the folders with segments or snapshots that are in no log directory of any node. Returns their host paths.
-    pub(super) fn unloaded_folders(&self, located_dirs: &[LocatedDir]) -> Vec<String> {
-        let log_dirs = located_dirs
-            .iter()
-            .map(|dir| &dir.subpath)
-            .chain(self.logs.keys());
+    pub(super) fn unloaded_folders(&self) -> Vec<String> {
         let outside = self.record_folders.iter().filter(|folder| {
-            !log_dirs
-                .clone()
-                .any(|dir| Path::new(folder).starts_with(dir))
+            let mut log_dirs = self
+                .dirs
+                .iter()
+                .map(|dir| &dir.subpath)
+                .chain(self.logs.keys());
+            !log_dirs.any(|dir| Path::new(folder).starts_with(dir))
         });
-        outside
-            .map(|folder| host_path(located_dirs, folder))
-            .collect()
+        outside.map(|folder| self.host_path(folder)).collect()
     }
 
-    /// The paths and sizes of the files in a directory's metadata log.
-    pub(super) fn log_files(&self, directory: &LocatedDir) -> Vec<(String, u64)> {
-        let CopyKind::Archive { log_files, .. } = &self.kind else {
-            return metadata_logs::files(&path::join(&self.path, &directory.subpath));
-        };
-        let files = log_files
-            .iter()
-            .filter(|(file, _)| metadata_logs::directory_of(file) == Some(&directory.subpath));
+    /// The paths and sizes of the files in the node's metadata logs.
+    pub(super) fn log_files(&self) -> Vec<(String, u64)> {
+        let mut files = Vec::new();
+        for LocatedDir { subpath, .. } in &self.dirs {
+            let Some(archive) = &self.archive else {
+                files.extend(metadata_logs::files(&path::join(&self.path, subpath)));
+                continue;
+            };
+            for (file, size) in &archive.log_files {
+                if metadata_logs::directory_of(file) == Some(subpath) {
+                    files.push((path::join(&self.path, file), *size));
+                }
+            }
+        }
         files
-            .map(|(file, size)| (path::join(&self.path, file), *size))
-            .collect()
     }
 
-    /// The path of an existing directory with links resolved. It may point into an archive.
-    pub(super) fn real_path(&self, directory: &LocatedDir) -> Option<PathBuf> {
-        let root = match &self.kind {
-            CopyKind::Directory => fs::canonicalize(&self.path).ok()?,
-            CopyKind::Archive { file, subdir, .. } => file.canonicalize().ok()?.join(subdir),
+    /// The directory paths with links resolved; `None` for those that do not exist. They may point into an archive.
+    pub(super) fn real_paths(&self) -> Vec<Option<PathBuf>> {
+        let real_path = |directory: &LocatedDir| {
+            let root = match &self.archive {
+                None => fs::canonicalize(&self.path).ok()?,
+                Some(archive) => archive.file.canonicalize().ok()?.join(&archive.subdir),
+            };
+            (directory.dir_kind != DirKind::Missing).then(|| root.join(&directory.subpath))
         };
-        (directory.dir_kind != DirKind::Missing).then(|| root.join(&directory.subpath))
+        self.dirs.iter().map(real_path).collect()
     }
 
     fn not_found_error(&self, dirs: &[String], links: &[SkippedEntry]) -> Diagnosis {
-        let skipped = match &self.kind {
-            CopyKind::Directory => links,
-            CopyKind::Archive { skipped, .. } => skipped.as_slice(),
-        };
+        let skipped = self
+            .archive
+            .as_ref()
+            .map_or(links, |archive| &archive.skipped);
         if let Some(archive_error) = skipped.iter().find(|entry| entry.path.is_empty()) {
             return Diagnosis::new(format!("the archive cannot be read: {}", archive_error.why))
                 .at(self.path.as_str())
@@ -257,78 +282,52 @@ impl HostCopy {
     }
 
     /// Returns `(Some(archive), path in the archive)` for an archived directory, or else `(None, local path)`.
-    pub(super) fn location(&self, directory: &LocatedDir) -> (Option<&Path>, String) {
-        match &self.kind {
-            CopyKind::Directory => (None, path::join(&self.path, &directory.subpath)),
-            CopyKind::Archive { file, subdir, .. } => {
-                (Some(file), path::join(subdir, &directory.subpath))
-            }
-        }
+    pub(super) fn location(&self, dir: &str) -> Option<(Option<&Path>, String)> {
+        let subpath = &self.dirs.iter().find(|entry| entry.dir == dir)?.subpath;
+        Some(match &self.archive {
+            None => (None, path::join(&self.path, subpath)),
+            Some(archive) => (Some(&archive.file), path::join(&archive.subdir, subpath)),
+        })
     }
 
     fn dir_kind(&self, subpath: &str, links: &mut Vec<SkippedEntry>) -> DirKind {
-        match &self.kind {
-            CopyKind::Directory => dir_kind_on_disk(&self.path, subpath, links),
-            CopyKind::Archive { directories, .. } => directories
+        match &self.archive {
+            None => dir_kind_on_disk(&self.path, subpath, links),
+            Some(archive) => *archive
+                .directories
                 .get(subpath)
-                .copied()
-                .unwrap_or(DirKind::Missing),
+                .unwrap_or(&DirKind::Missing),
         }
     }
 
     /// Reads the requested files of the directories. An archive is read in one pass.
     pub(super) fn read(
         &self,
-        located_dirs: &[LocatedDir],
         budget: &mut Budget,
         select: &mut EntryFilter,
     ) -> Vec<ScannedDirectory> {
-        let trees = match &self.kind {
-            CopyKind::Directory => {
-                let read = |directory| self.read_directory(directory, budget, select);
-                located_dirs.iter().map(read).collect()
-            }
-            CopyKind::Archive { file, subdir, .. } => {
-                read_archive(file, subdir, located_dirs, budget, select)
-            }
-        };
-        let results = std::iter::zip(located_dirs, trees).map(|(directory, mut tree)| {
+        let archived = self
+            .archive
+            .as_ref()
+            .map(|archive| read_archive(archive, &self.dirs, budget, select));
+        let mut archived = archived.unwrap_or_default().into_iter();
+        let read = |directory: &LocatedDir| {
             let location = path::join(&self.path, &directory.subpath);
-            let location = location.trim_end_matches('/');
-            if directory.dir_kind == DirKind::Missing {
-                tree = Err(missing_directory(location));
-            }
-            ScannedDirectory::new(directory.dir.clone(), location.to_owned(), tree)
-        });
-        results.collect()
-    }
-
-    fn read_directory(
-        &self,
-        directory: &LocatedDir,
-        budget: &mut Budget,
-        select: &mut EntryFilter,
-    ) -> Result<TreeContents, DiskError> {
-        if directory.dir_kind == DirKind::Missing {
-            return Ok(TreeContents::default());
-        }
-        let mut policy = |entry: &Candidate| match (select(&directory.dir, entry), entry.via) {
-            (ReadPolicy::Ignore, _) => ReadPolicy::Ignore,
-            (_, Via::Link) => ReadPolicy::Refused(SYMLINK_SKIP_REASON),
-            (policy, Via::Direct) => policy,
+            let source = location.trim_end_matches('/');
+            let mut policy = |entry: &Candidate| match (select(&directory.dir, entry), entry.via) {
+                (ReadPolicy::Ignore, _) => ReadPolicy::Ignore,
+                (_, Via::Link) => ReadPolicy::Refused(SYMLINK_SKIP_REASON),
+                (policy, Via::Direct) => policy,
+            };
+            let tree = match archived.next() {
+                _ if directory.dir_kind == DirKind::Missing => Err(missing_directory(source)),
+                Some(tree) => Ok(tree),
+                None => read_local_tree(&location, budget, &mut policy),
+            };
+            ScannedDirectory::new(directory.dir.clone(), source.to_owned(), tree)
         };
-        let location = path::join(&self.path, &directory.subpath);
-        read_local_tree(&location, budget, &mut policy)
+        self.dirs.iter().map(read).collect()
     }
-}
-
-/// Maps a path in the copy to the path on the host, as the first of `located_dirs` shows it.
-fn host_path(located_dirs: &[LocatedDir], subpath: &str) -> String {
-    let root = located_dirs.first().and_then(|first| {
-        let dir = path::normalize(&first.dir);
-        dir.strip_suffix(&first.subpath).map(str::to_owned)
-    });
-    path::clean(&path::join(&root.unwrap_or_default(), subpath))
 }
 
 pub(super) fn missing_directory(path: &str) -> DiskError {
@@ -338,13 +337,13 @@ pub(super) fn missing_directory(path: &str) -> DiskError {
     }
 }
 
+/// The contents of each of `located_dirs`.
 fn read_archive(
-    file: &Path,
-    subdir: &str,
+    ArchiveListing { file, subdir, .. }: &ArchiveListing,
     located_dirs: &[LocatedDir],
     budget: &mut Budget,
     select: &mut EntryFilter,
-) -> Vec<Result<TreeContents, DiskError>> {
+) -> Vec<TreeContents> {
     let locate = |member: &str| containing_directory(member, subdir, located_dirs);
     let mut policy = |member: &str, kind: EntryKind| {
         let Some((index, path)) = &locate(member) else {
@@ -381,7 +380,7 @@ fn read_archive(
             trees[index].add_skipped(path, entry.why);
         }
     }
-    trees.into_iter().map(Ok).collect()
+    trees
 }
 
 /// The index of the innermost directory that contains an archive member, and the path relative to that directory.

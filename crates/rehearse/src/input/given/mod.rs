@@ -13,7 +13,7 @@ mod conflicts;
 mod container;
 mod directories;
 mod entry_point;
-pub(crate) mod entry_point_exit;
+mod entry_point_exit;
 mod formats;
 mod host_copy;
 mod log_recovery;
@@ -27,6 +27,7 @@ mod node_source;
 mod not_checked;
 mod old;
 mod ownership;
+mod pattern;
 mod redaction;
 mod segments;
 mod setting;
@@ -41,7 +42,6 @@ use std::str::FromStr;
 
 use crate::planning::Setup;
 use clap::Args;
-use config::meta_properties::{self, MetaProperties};
 use disk::tree::{Budget, SkippedEntry};
 use itertools::Itertools as _;
 use records::NodeId;
@@ -55,10 +55,10 @@ pub use self::container::image::Image;
 use self::directories::{Directories, Node};
 use self::node_files::NodeFile;
 use self::node_source::{NodeSource, Participation};
-pub(crate) use self::not_checked::UncheckedInput;
 pub use self::setting::Setting;
 pub use self::subject::InputNode;
 use crate::input::system_draws::SystemEntropy;
+use crate::stored::meta_properties_in;
 
 /// The arguments that select the nodes and their data.
 #[derive(Clone, Debug, Default, Args)]
@@ -83,8 +83,8 @@ pub struct NodesArgs {
     #[arg(long, value_name = "ID", allow_hyphen_values = true, value_parser = parse_cluster_id)]
     pub cluster_id: Option<String>,
     /// The initial time of the nodes' clocks, such as 2026-12-17 or 2026-12-17T08:00:00Z. Archives of collect bring their own [default: today]
-    #[arg(long, value_name = "TIME")]
-    pub now: Option<Timestamp>,
+    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    pub now: Option<i64>,
 }
 
 fn parse_node_id(text: &str) -> Result<i32, &'static str> {
@@ -128,18 +128,9 @@ impl FromStr for DataLocation {
     }
 }
 
-/// A calendar time in ms since 1970.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Timestamp(pub i64);
-
-impl FromStr for Timestamp {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        moment::parse(text)
-            .map(Timestamp)
-            .ok_or_else(|| format!("`{text}` is not {}", moment::FORMAT_HINT))
-    }
+/// Parses a calendar time into ms since 1970.
+fn parse_time(text: &str) -> Result<i64, String> {
+    moment::parse(text).ok_or_else(|| format!("`{text}` is not {}", moment::FORMAT_HINT))
 }
 
 const BASE64_UUID_LEN: usize = 22;
@@ -148,11 +139,8 @@ const DAY_MS: i64 = 86_400_000;
 impl NodesArgs {
     /// The initial clock time in Unix milliseconds. It defaults to the last midnight in UTC, so that results are stable all day.
     pub fn clock_ms(&self) -> i64 {
-        let today = || {
-            let now_ms = SystemEntropy.now_ms();
-            now_ms - now_ms.rem_euclid(DAY_MS)
-        };
-        self.now.map_or_else(today, |timestamp| timestamp.0)
+        self.now
+            .unwrap_or_else(|| SystemEntropy.now_ms() / DAY_MS * DAY_MS)
     }
 
     /// Reads the configurations of the nodes, and the files in their directories that a controller needs. At least one of `releases`
@@ -301,7 +289,7 @@ fn check_node_count(count: usize) -> Result<(), Diagnosis> {
 /// Drops the nodes for which `collect` could not read an essential file, as if the user had not passed them.
 fn drop_incomplete_nodes(nodes: &mut Vec<Node>) {
     let first_unreadable = |node: &Node| {
-        let unreadable = node.directories.archive()?.manifest.unreadable();
+        let unreadable = node.directories.archive()?.unreadable();
         unreadable.into_iter().next()
     };
     // If every node is incomplete, keep them all, so that `check_fully_read` reports the error.
@@ -349,8 +337,8 @@ fn check_fully_read<'a>(
 fn check_directories_exist(unformatted: &[i32], inputs: &[InputNode]) -> Result<(), Diagnosis> {
     for input in inputs {
         let missing = &input.loaded.missing;
-        let (id, path) = (input.id(), input.config_path.as_str());
-        let is_unformatted = unformatted.contains(&input.node().0);
+        let (id, path) = (input.node(), input.config_path.as_str());
+        let is_unformatted = unformatted.contains(&id.0);
         if !missing.is_empty() && !is_unformatted && !input.is_collected() {
             let reasons = missing.iter().map(|dir| SkippedEntry {
                 path: dir.clone(),
@@ -382,21 +370,19 @@ fn check_directories_exist(unformatted: &[i32], inputs: &[InputNode]) -> Result<
 /// Whether the nodes have several cluster ids, once their entry points have run.
 fn have_different_cluster_ids(inputs: &[InputNode]) -> bool {
     let mut ids = inputs.iter().filter_map(|input| {
-        let file = disk::path::join(&input.server().metadata_log_dir, meta_properties::FILE_NAME);
-        let meta = MetaProperties::parse(&file, &input.loaded.disk.peek(&file)?);
-        meta.ok()?.cluster_id
+        meta_properties_in(&input.loaded.disk, &input.server().metadata_log_dir)?.cluster_id
     });
     !ids.all_equal()
 }
 
 /// Rejects an unformatted node, unless it exits before Kafka starts. Only for nodes that an unknown command or image may format.
 fn check_formatted(input: &InputNode) -> Result<(), Diagnosis> {
-    if input.exit.is_some() || input.found.iter().any(NodeFile::is_meta_properties) {
+    if input.input.exit.is_some() || input.found.iter().any(NodeFile::is_meta_properties) {
         return Ok(());
     }
     Err(Diagnosis::new(format!(
         "node {} is not formatted, and kraftsim cannot tell whether its command or its image formats it, and with which id",
-        input.id()
+        input.node()
     ))
     .at(input.config_path.as_str())
     .advice("if it does, give its id with --cluster-id, use --new-cluster, or name the base image with --image; if not, add --image other"))

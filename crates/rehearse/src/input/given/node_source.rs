@@ -1,14 +1,15 @@
 //! The configuration of one node, as the user wrote it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use files::misplaced_secret::{has_secret_key, masked_name};
+use itertools::chain;
 use records::NodeId;
 use releases::is_known_key;
 use terminal::Diagnosis;
 
-use super::collect_archive::CollectArchive;
+use super::collect_format::CollectArchive;
 use super::container::image::Image;
 use super::container::mounts::Mount;
 use super::container::service::{Service, Startup};
@@ -17,6 +18,7 @@ use super::node_properties::NodeProperties;
 use super::not_checked::UncheckedInput;
 use super::setting::Setting;
 use crate::input::config_file::read_referenced_file;
+use crate::lists::non_empty;
 
 /// Properties that are not yet validated against a Kafka release, and where they came from.
 #[derive(Clone, Debug, Default)]
@@ -114,7 +116,7 @@ impl NodeSource {
     /// Whether a line of the node's properties file ends with a backslash.
     pub(super) fn has_continuations(&self, file: &str) -> bool {
         match &self.archive {
-            Some(archive) => archive.manifest.configuration.has_continuations,
+            Some(archive) => archive.configuration.has_continuations,
             None => read_referenced_file(file)
                 .unwrap_or_default()
                 .windows(2)
@@ -177,8 +179,8 @@ impl NodeSource {
         );
 
         let mut not_checked = Vec::new();
-        if let Some(name) = service.name.clone().filter(|_| startup != Startup::Image) {
-            not_checked.push(UncheckedInput::CustomCommand { service: name });
+        if startup != Startup::Image {
+            not_checked.extend(service.name.clone().map(UncheckedInput::CustomCommand));
         }
         if is_unknown_image {
             let image = service
@@ -187,18 +189,12 @@ impl NodeSource {
                 .unwrap_or_else(|| format!("of {}", service.file));
             not_checked.push(UncheckedInput::UnknownImage { image });
         }
-        let names = Vec::from_iter(environment.unset.clone());
-        if !names.is_empty() {
-            not_checked.push(UncheckedInput::UnsetVariables { names });
-        }
-        let names = unused_variables(&service, image, &properties);
-        if !names.is_empty() {
-            not_checked.push(UncheckedInput::ImageVariables { names });
-        }
-        let parts = service.unsupported.clone();
-        if !parts.is_empty() {
-            not_checked.push(UncheckedInput::ComposeParts { parts });
-        }
+        let unused = unused_variables(&service, image, &properties);
+        not_checked.extend(chain!(
+            non_empty(environment.unset.clone()).map(UncheckedInput::UnsetVariables),
+            non_empty(unused).map(UncheckedInput::ImageVariables),
+            non_empty(service.unsupported.clone()).map(UncheckedInput::ComposeParts),
+        ));
         Ok(NodeSource {
             file: service.file.clone(),
             properties,
@@ -254,6 +250,12 @@ impl NodeSource {
         })
     }
 
+    /// The mounts of the node's container, by their targets.
+    pub(super) fn mounts(&self) -> BTreeMap<String, Mount> {
+        self.service()
+            .map_or_default(|service| service.mounts.clone())
+    }
+
     /// The mount behind a path of the node's container; `None` without a container, or if no mount contains the path.
     pub(super) fn mount(&self, path: &str) -> Option<Mount> {
         self.service()?.locate(path)
@@ -292,7 +294,7 @@ impl NodeSource {
                 parts.push(format!("the `working_dir` to which {dir} is relative"));
             }
         }
-        let unverified = |part| UncheckedInput::ComposeParts { parts: vec![part] };
+        let unverified = |part| UncheckedInput::ComposeParts(vec![part]);
         warnings.extend(parts.into_iter().map(unverified));
         warnings
     }

@@ -8,29 +8,29 @@ const MAX_NAMES: usize = 8;
 #[strum(serialize_all = "kebab-case")]
 pub(crate) enum UncheckedInput {
     /// Properties whose values come from a config provider that is not available on this machine.
-    #[error("unresolved values of config providers ({})", list(keys))]
-    ProviderValues { keys: Vec<String> },
+    #[error("unresolved values of config providers ({})", list(.0))]
+    ProviderValues(Vec<String>),
     /// Variables that a file refers to and that have no value on this machine.
-    #[error("variables that are not set here ({})", list(names))]
-    UnsetVariables { names: Vec<String> },
+    #[error("variables that are not set here ({})", list(.0))]
+    UnsetVariables(Vec<String>),
     /// Kafka services of a Compose file that are not controllers, and were not simulated.
-    #[error("broker-only services ({})", list(services))]
-    BrokerServices { services: Vec<String> },
+    #[error("broker-only services ({})", list(.0))]
+    BrokerServices(Vec<String>),
     /// A service replaces the command or the entry point of its image.
-    #[error("the custom command of service {service}")]
-    CustomCommand { service: String },
+    #[error("the custom command of service {0}")]
+    CustomCommand(String),
     /// A container image whose entry point is unknown.
     #[error("the entry point of the image {image}")]
     UnknownImage { image: String },
     /// Variables that the image or the JVM interprets, and kraftsim does not.
-    #[error("variables that set no property of Kafka ({})", list(names))]
-    ImageVariables { names: Vec<String> },
+    #[error("variables that set no property of Kafka ({})", list(.0))]
+    ImageVariables(Vec<String>),
     /// An image whose validation and format options differ between its tags.
     #[error("the startup checks of {image}, which differ between its tags")]
     ImageChecks { image: &'static str },
     /// Keys and files of a Compose project that could change a service, but that kraftsim does not evaluate.
-    #[error("parts of the Compose project ({})", list(parts))]
-    ComposeParts { parts: Vec<String> },
+    #[error("parts of the Compose project ({})", list(.0))]
+    ComposeParts(Vec<String>),
     /// The input's cluster id is missing or unresolved. The container exits unless `variable` equals `stored`, the id in `meta.properties`.
     #[error("that the container gets {variable}={stored} (it exits otherwise)")]
     #[strum(serialize = "container-cluster-id")]
@@ -69,15 +69,15 @@ pub(crate) enum UncheckedInput {
     QuorumFlag,
     /// Entries of a broker's log directory on which a real start can fail: directories of unfinished replica moves, and
     /// entries that have the name of a partition but are not directories.
-    #[error("entries that can stop a broker ({})", list(paths))]
+    #[error("entries that can stop a broker ({})", list(.0))]
     #[strum(serialize = "log-directory-entries")]
-    LogDirEntries { paths: Vec<String> },
+    LogDirEntries(Vec<String>),
     /// Properties that a check reads, and whose values `collect` has left out because of their form.
     #[error(
         "values of an unusual form, which collect has left out ({})",
-        list(keys)
+        list(.0)
     )]
-    WithheldValues { keys: Vec<String> },
+    WithheldValues(Vec<String>),
     /// An unformatted directory on the host, whose owner and mode do not let the image's user write. Docker may map the users.
     #[error(
         "that the image's user can write {dir}, although its owner and mode forbid it (the container exits otherwise: give it to uid {uid})"
@@ -90,9 +90,9 @@ impl UncheckedInput {
     pub(crate) fn is_assumption(&self) -> bool {
         !matches!(
             self,
-            Self::ProviderValues { .. }
-                | Self::BrokerServices { .. }
-                | Self::ImageVariables { .. }
+            Self::ProviderValues(_)
+                | Self::BrokerServices(_)
+                | Self::ImageVariables(_)
                 | Self::ImageChecks { .. }
                 | Self::UnknownHost { .. }
                 | Self::NoVolume { .. }

@@ -8,8 +8,10 @@ use disk::tree::Candidate;
 use disk::{EntryKind, path};
 use files::archive;
 use files::topic_data::is_partition_file_name;
+use raft_log::log::segment_file_name;
 use raft_log::{FileKind, SegmentOffsets};
 
+use super::collect_format::Log;
 use super::directories::Directories;
 use super::log_recovery::LogRecovery;
 use crate::UnreadFolder;
@@ -34,17 +36,14 @@ impl Summaries {
     }
 
     /// Splits the folders into known and unreadable. If the node has no segments, they were probably not copied, so `known` stays empty.
-    fn new(
-        folders: impl Iterator<Item = (String, Result<SegmentOffsets, UnreadFolder>)>,
-        has_segments: bool,
-    ) -> Self {
+    fn new(folders: impl Iterator<Item = (String, Log)>, has_segments: bool) -> Self {
         let mut summaries = Summaries::default();
         for (folder, summary) in folders {
             let folder = path::clean(&folder);
             match summary {
-                Ok(offsets) if has_segments => _ = summaries.known.insert(folder, offsets),
-                Ok(_) => {}
-                Err(reason) => _ = summaries.unreadable.insert(folder, reason),
+                Log::Known(offsets) if has_segments => _ = summaries.known.insert(folder, offsets),
+                Log::Known(_) => {}
+                Log::Unknown(reason) => _ = summaries.unreadable.insert(folder, reason),
             }
         }
         summaries
@@ -106,9 +105,8 @@ impl SegmentCollector {
     }
 
     pub(super) fn summaries(mut self, directories: &Directories) -> Summaries {
-        if let Directories::Archive(archive, _) = directories {
-            let folders = archive.logs().map(|(folder, log)| (folder, log.into()));
-            return Summaries::new(folders, archive.has_segments());
+        if let Some(archive) = directories.archive() {
+            return Summaries::new(archive.logs(), archive.has_segments());
         }
         let (mut members, mut archive, mut recoveries) = (BTreeMap::new(), None, BTreeMap::new());
         for ((dir, folder), files) in &mut self.0 {
@@ -125,7 +123,7 @@ impl SegmentCollector {
             let dir_path = path::join(&dir_path, folder);
             for (base, end) in &mut files.segments {
                 archive = archive_path;
-                let member = path::clean(&format!("{dir_path}/{}", segment_name(*base)));
+                let member = path::clean(&format!("{dir_path}/{}", segment_file_name(*base)));
                 members.insert(member, (*base, Cell::from_mut(end)));
             }
         }
@@ -145,10 +143,6 @@ impl SegmentCollector {
             .filter_map(|((dir, folder), files)| Some((path::join(dir, folder), files.summary()?)));
         Summaries::new(folders, self.0.values().any(PartitionFiles::has_segments))
     }
-}
-
-fn segment_name(base: i64) -> String {
-    format!("{base:020}.log")
 }
 
 impl PartitionFiles {
@@ -190,7 +184,7 @@ impl PartitionFiles {
         self.has_unverified_batches = matches!(recovery, LogRecovery::Running);
         let (mut next_base, mut verified_from) = (0, recovery.verifies_from(folder));
         for (base, end) in self.segments.iter_mut().rev() {
-            let segment = Path::new(dir).join(folder).join(segment_name(*base));
+            let segment = Path::new(dir).join(folder).join(segment_file_name(*base));
             let batches = verified_from.map_or(Batches::FromLastIndexEntry, |_| Batches::All);
             verified_from = verified_from.filter(|offset| offset < base);
             *end = segment_end::scan_file(&segment, *base, batches).map(|end| SegmentEnd {
@@ -210,8 +204,9 @@ impl PartitionFiles {
     }
 
     /// The folder's offsets; `None` if the folder has no partition files.
-    pub(super) fn summary(&self) -> Option<Result<SegmentOffsets, UnreadFolder>> {
-        (self.has_files || self.has_unreadable_file).then(|| self.offsets())
+    pub(super) fn summary(&self) -> Option<Log> {
+        (self.has_files || self.has_unreadable_file)
+            .then(|| self.offsets().map_or_else(Log::Unknown, Log::Known))
     }
 
     fn offsets(&self) -> Result<SegmentOffsets, UnreadFolder> {
@@ -262,7 +257,7 @@ impl PartitionFiles {
                 && end.trailing_bytes > 0
                 && next.map_or(end.torn_end.is_none(), |next| end.offset >= *next)
             {
-                let excess = (segment_name(*base), end.trailing_bytes, next.is_none());
+                let excess = (segment_file_name(*base), end.trailing_bytes, next.is_none());
                 offsets.excess.push(excess);
             }
         }
@@ -280,13 +275,17 @@ impl PartitionFiles {
             let Ok(end) = end else { continue };
             let overlap = (end.offset > next_base).then_some(end.last_batch_at);
             if let Some(at) = end.misordered_at.or(overlap) {
-                offsets.misordered_batch = Some((segment_name(*base), at));
+                offsets.misordered_batch = Some((segment_file_name(*base), at));
             }
             if let Some(at) = end.unframed_at {
-                offsets.unframed_batch = Some((segment_name(*base), at));
+                offsets.unframed_batch = Some((segment_file_name(*base), at));
             }
             if let Some(at) = end.after_gap_at {
-                let batch = (segment_name(*base), at, is_last && at == end.last_batch_at);
+                let batch = (
+                    segment_file_name(*base),
+                    at,
+                    is_last && at == end.last_batch_at,
+                );
                 offsets.batch_after_gap.get_or_insert(batch);
             }
             first_batch = end.first_batch.or(first_batch);

@@ -3,10 +3,9 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use config::meta_properties::{self, MetaProperties};
 use config::{ProcessRole, ServerConfig};
 use determinism::Rng;
-use disk::{Disk as _, path};
+use disk::path;
 use records::NodeId;
 use scenario::action::{Format, FormatVoters};
 use storage_tool::{
@@ -23,6 +22,7 @@ use super::not_checked::UncheckedInput;
 use super::setting::Setting;
 use crate::diagnose::Cause;
 use crate::planning::Setup;
+use crate::stored::{is_formatted, meta_properties_in};
 
 const FALLBACK_CLUSTER_ID: &str = "bmV3LWNsdXN0ZXItMDAwMQ";
 
@@ -99,20 +99,16 @@ pub(super) fn format(
     {
         return Ok(());
     }
-    // Read from a clone, so that the simulated disk's operation count does not change.
-    let mut copy = disk.clone();
     let dirs = config.all_directories();
-    let stored = dirs.iter().filter_map(|dir| {
-        let file = path::join(dir, meta_properties::FILE_NAME);
-        let meta = MetaProperties::parse(&file, &copy.read(&file).ok()?);
-        Some((dir.as_str(), meta.ok().and_then(|meta| meta.cluster_id)))
-    });
-    let stored: Vec<(&str, Option<String>)> = stored.collect();
+    let formatted_count = dirs.iter().filter(|dir| is_formatted(disk, dir)).count();
+    let stored = dirs
+        .iter()
+        .filter_map(|dir| Some((dir.as_str(), meta_properties_in(disk, dir)?.cluster_id?)));
     let mut random = SeededValues::new(Rng::from_seed(config.node_id.0 as u64), clock_ms);
     let id =
-        choose_cluster_id(source, &stored)?.unwrap_or_else(|| random.directory_id("").to_string());
+        choose_cluster_id(source, stored)?.unwrap_or_else(|| random.directory_id("").to_string());
     let formats_remaining_dirs = matches!(image, None | Some(Image::Bitnami));
-    if stored.len() == dirs.len() || !stored.is_empty() && !formats_remaining_dirs {
+    if formatted_count == dirs.len() || formatted_count > 0 && !formats_remaining_dirs {
         return Ok(());
     }
     let (request, flag_note) = format_request(source, config, id);
@@ -129,8 +125,15 @@ pub(super) fn format(
     let reparsed = (release != config.release).then(|| config.reparse_with(&release.rules()));
     let reparsed = reparsed.transpose().map_err(|error| format_error(&error))?;
     let config = reparsed.as_ref().unwrap_or(config);
-    let plan = plan(&release.rules(), config, &request, &mut copy, &mut random)
-        .map_err(|error| format_error(&error))?;
+    // Plan on a clone, so that the simulated disk's operation count does not change.
+    let plan = plan(
+        &release.rules(),
+        config,
+        &request,
+        &mut disk.clone(),
+        &mut random,
+    )
+    .map_err(|error| format_error(&error))?;
     plan.write(disk, &mut random)
         .map_err(|error| format_error(&error))?;
     disk.sync_all();
@@ -210,14 +213,11 @@ fn choose_quorum_flag(source: &mut NodeSource) -> (QuorumFlag, &'static str) {
     (QuorumFlag::NoInitialControllers, note)
 }
 
-/// The cluster id to format with; `None` for a random one. `stored` has the path and cluster id of each formatted directory.
-fn choose_cluster_id(
+/// The cluster id to format with; `None` for a random one. `ids` has the path and the stored cluster id of each directory that has one.
+fn choose_cluster_id<'a>(
     source: &mut NodeSource,
-    stored: &[(&str, Option<String>)],
+    mut ids: impl Iterator<Item = (&'a str, String)> + Clone,
 ) -> Result<Option<String>, Exit> {
-    let mut ids = stored
-        .iter()
-        .filter_map(|(dir, id)| Some((*dir, id.clone()?)));
     let container = source.container_with_entry_point();
     let image = container.map(|container| container.image);
     let image_reuses_id =

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use config::ServerConfig;
 use disk::tree::{Budget, Candidate};
 use disk::{EntryKind, Via};
+use itertools::chain;
 use records::NodeId;
 use releases::Rules;
 use terminal::Diagnosis;
@@ -15,7 +16,6 @@ use super::container::image::Image;
 use super::container::mounts::Mount;
 use super::container::service::Service;
 use super::directories::{Directories, Node};
-use super::entry_point_exit::Exit;
 use super::masking::Masking;
 use super::node_files::{NodeFile, files};
 use super::node_source::{NodeSource, Participation};
@@ -23,9 +23,10 @@ use super::not_checked::UncheckedInput;
 use super::segments::SegmentCollector;
 use super::setting::Setting;
 use super::{entry_point, formats, subfolders, validation};
-use crate::UnreadFolder;
 use crate::input::load::lock_note;
 use crate::input::{LoadedNode, load};
+use crate::lists::non_empty;
+use crate::verdict::{EarlyExit, NodeInput};
 
 /// A node with its user-supplied configuration and files.
 pub struct InputNode {
@@ -33,27 +34,15 @@ pub struct InputNode {
     pub loaded: LoadedNode,
     /// The offsets in the segments of each partition folder, by its path, if the input includes segment files.
     pub segments: BTreeMap<String, raft_log::SegmentOffsets>,
-    /// The partition folders whose offsets could not be determined, with the reasons.
-    pub unreadable_folders: BTreeMap<String, UnreadFolder>,
-    /// The paths of the files and folders that may hold records, but that neither Kafka nor kraftsim reads.
-    pub unloaded_copies: BTreeSet<String>,
     /// Set if the node's directories come from a `kraftsim collect` archive.
     pub collection: Option<Collection>,
     pub(super) masking: Masking,
     /// The node's initial files, before any entry point or start script has run.
     pub found: Vec<NodeFile>,
-    /// Whether one of its directories holds a symbolic link.
-    pub has_links: bool,
     /// Whether one of its directories holds `.lock`, which is not copied to the simulated disk.
     pub has_lock_file: bool,
-    pub(crate) lock_notes: Vec<String>,
-    /// Directories that have a metadata log but are not in the configuration. They are loaded too.
-    pub other_directories: Vec<String>,
-    pub(crate) not_checked: Vec<UncheckedInput>,
-    /// Notes for the user on how the configuration was interpreted.
-    pub notes: Vec<String>,
-    /// Set if the node's container exits before Kafka starts.
-    pub(crate) exit: Option<Exit>,
+    /// What its directories and its entry point have shown. [`Self::take_input`] adds the rest.
+    pub(super) input: NodeInput,
     pub(super) source: NodeSource,
 }
 
@@ -111,31 +100,94 @@ impl InputNode {
                 add_empty_file(disk::path::join(folder, name));
             }
         }
-        let mut not_checked = source.directory_warnings(&dirs);
-        not_checked.extend_from_slice(&source.not_checked);
-        if !unmodelled_paths.is_empty() {
-            let paths = unmodelled_paths;
-            not_checked.push(UncheckedInput::LogDirEntries { paths });
-        }
-        let manifest = directories.archive().map(|archive| &archive.manifest);
+        source.not_checked = chain!(
+            source.directory_warnings(&dirs),
+            source.not_checked,
+            non_empty(unmodelled_paths).map(UncheckedInput::LogDirEntries),
+        )
+        .collect();
+        let archive = directories.archive();
         InputNode {
             config_path: source.file.clone(),
             loaded,
             segments: summaries.known,
-            unreadable_folders: summaries.unreadable,
-            unloaded_copies: copies.iter().map(|copy| disk::path::clean(copy)).collect(),
-            collection: manifest.map(|manifest| manifest.collection),
-            masking: manifest.map_or_default(|manifest| manifest.masking),
+            collection: archive.map(|archive| archive.collection),
+            masking: archive.map_or_default(|archive| archive.masking),
             found: initial_files,
-            has_links,
             has_lock_file: !lock_notes.is_empty(),
-            lock_notes,
-            other_directories: all_dirs[dirs.len()..].to_vec(),
-            not_checked,
-            notes: source.notes.clone(),
-            exit,
+            input: NodeInput {
+                unread_folders: summaries.unreadable,
+                unloaded_copies: copies.iter().map(|copy| disk::path::clean(copy)).collect(),
+                has_links,
+                lock_notes,
+                other_directories: all_dirs[dirs.len()..].to_vec(),
+                exit: exit.map(EarlyExit::from),
+                ..NodeInput::default()
+            },
             source,
         }
+    }
+
+    /// The Compose services whose host name may not match their address in this node's quorum configuration.
+    pub(crate) fn unverified_services(&self) -> impl Iterator<Item = String> {
+        self.source
+            .not_checked
+            .iter()
+            .filter_map(|unchecked| match unchecked {
+                UncheckedInput::HostName { service, .. } => Some(service.clone()),
+                _ => None,
+            })
+    }
+
+    /// Moves out what the verdict needs to know about the node. `unverified_services` are those of all nodes.
+    pub(crate) fn take_input(
+        &mut self,
+        unverified_services: &[String],
+        now_ms: Option<i64>,
+    ) -> NodeInput {
+        let input = std::mem::take(&mut self.input);
+        let was_running = self.collection.map(|collection| collection.was_running);
+        let service = self.setting("node.id").service;
+        let image = self.source.entry_point_image();
+        let on_disk = self.found.iter().filter(|file| file.is_meta_properties());
+        let files = self.loaded.disk.files_in("");
+        let in_memory = files
+            .filter(|file| disk::path::file_name(file.name) == config::meta_properties::FILE_NAME);
+        let mut node = NodeInput {
+            start_ms: now_ms.or(self.collection.map(|collection| collection.time_ms)),
+            segments: std::mem::take(&mut self.segments),
+            // A copy with a leftover lock file counts as complete: an unclean stop, not a partial copy, explains its missing clean-shutdown marker.
+            is_complete: self.collection.is_some() || self.has_lock_file,
+            was_stopped: was_running == Some(false),
+            was_seen_running: was_running == Some(true),
+            notes: [self.source.notes.as_slice(), &self.loaded.notes].concat(),
+            is_container: service.is_some(),
+            is_vote_assumed: self.has_idle_command()
+                || service.is_some_and(|name| unverified_services.contains(&name)),
+            cluster_id_variable: image
+                .and_then(|image| image.cluster_id_variables().last().copied()),
+            is_formatted_in_memory: in_memory.count()
+                > on_disk.count() + input.other_directories.len(),
+            ..input
+        };
+        node.notes.retain(|note| !node.lock_notes.contains(note));
+        for unchecked in self.source.not_checked.drain(..) {
+            let text = unchecked.to_string();
+            if unchecked.is_assumption() {
+                node.assumed.push(text.clone());
+            }
+            node.not_checked.push(((&unchecked).into(), text));
+            match unchecked {
+                UncheckedInput::NoVolume { dir } => node.without_volume.push(dir),
+                UncheckedInput::UnknownHost { host, service } => {
+                    node.unknown_hosts.push((host, service));
+                }
+                // Unchecked log directories might make the broker exit, and on a combined node that also stops the controller's vote.
+                UncheckedInput::LogDirEntries(_) => node.is_vote_assumed = true,
+                _ => {}
+            }
+        }
+        node
     }
 
     /// Where, and under which name, the user's file sets a property.
@@ -153,14 +205,8 @@ impl InputNode {
         self.source.archive.is_some() && self.collection.is_some()
     }
 
-    /// The variable from which the node's container image takes the cluster id.
-    pub fn cluster_id_variable(&self) -> Option<&'static str> {
-        let image = self.source.entry_point_image()?;
-        image.cluster_id_variables().last().copied()
-    }
-
     /// Whether the node's container runs an idle command, such as `sleep infinity`, instead of Kafka.
-    pub fn has_idle_command(&self) -> bool {
+    fn has_idle_command(&self) -> bool {
         let is_idle = |word: &&str| {
             let program = disk::path::file_name(word);
             ["sh", "bash", "sleep", "infinity", "tail", "null"].contains(&program)
@@ -179,9 +225,9 @@ impl InputNode {
         match self.source.storage_of(dir) {
             Mount::Volume { name, .. } => format!("it is in the Docker volume {name}"),
             Mount::Anonymous => "it is in an anonymous Docker volume".to_owned(),
-            _ if !self.other_directories.is_empty() => format!(
+            _ if !self.input.other_directories.is_empty() => format!(
                 "no such directory, but the node also has files in {}: check {}",
-                self.other_directories.join(", "),
+                self.input.other_directories.join(", "),
                 self.setting("log.dirs")
             ),
             Mount::Container | Mount::Tmpfs => {
@@ -203,10 +249,10 @@ impl InputNode {
         releases: &[Rules],
     ) -> Result<ServerConfig, Diagnosis> {
         let mut sources = formats::read(file, image)?;
-        let id = self.id();
+        let id = self.node();
         let index = sources
             .iter()
-            .position(|source| source.node_id() == Some(self.node()));
+            .position(|source| source.node_id() == Some(id));
         let mut source = sources.swap_remove(index.unwrap_or(0));
         if source.participation == Participation::NoContainer {
             let error = Diagnosis::new(format!("this file gives node {id} no container"));
@@ -215,7 +261,7 @@ impl InputNode {
         source.hashes_jaas_passwords = self.source.hashes_jaas_passwords;
         source.cluster_id.clone_from(&self.source.cluster_id);
         let config = validation::validate(&mut source, releases)?;
-        if config.node_id != self.node() {
+        if config.node_id != id {
             return Ok(config);
         }
         // Run the entry point on a clone of the disk: its checks apply, but a configuration change must not format anything.
@@ -226,9 +272,11 @@ impl InputNode {
                 Diagnosis::new(message).at(file).advice(exit.advice)
             },
         )?;
-        self.notes.extend(validation::typo_warnings([&source]));
-        self.notes.extend(notes);
-        self.not_checked.append(&mut source.not_checked);
+        self.source
+            .notes
+            .extend(validation::typo_warnings([&source]));
+        self.source.notes.extend(notes);
+        self.source.not_checked.append(&mut source.not_checked);
         let is_service = source.compose_service().is_some();
         let is_remounted = |dir: &String| {
             self.source
@@ -246,10 +294,6 @@ impl InputNode {
 
     pub fn node(&self) -> NodeId {
         self.loaded.config.node_id()
-    }
-
-    pub fn id(&self) -> String {
-        self.node().to_string()
     }
 
     pub fn server(&self) -> &ServerConfig {

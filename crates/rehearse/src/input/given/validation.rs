@@ -6,7 +6,7 @@ use std::path::Path;
 use config::providers::{Sources, resolve, resolve_available};
 use config::{ConfigError, ProcessRole, ServerConfig};
 use files::misplaced_secret::{check_joined_lines, masked_name};
-use itertools::Itertools as _;
+use itertools::{Itertools as _, chain};
 use releases::{Rules, is_known_key};
 use scenario::nearest_key;
 use terminal::Diagnosis;
@@ -17,6 +17,7 @@ use super::node_source::NodeSource;
 use super::not_checked::UncheckedInput;
 use super::redaction;
 use crate::input::config_file::{RealSources, read_referenced_file};
+use crate::lists::non_empty;
 
 /// Properties that must be resolved, because falling back to their defaults would change the cluster.
 const ESSENTIAL_KEYS: [&str; 9] = [
@@ -155,14 +156,11 @@ fn accepted_config(source: &mut NodeSource, releases: &[Rules]) -> Result<Server
     // Omit the keys whose values still contain a reference, because `config::preflight` reports those.
     unresolved.retain(|key| values.get(key).is_none_or(|value| !value.contains("${")));
     let unknown_host = unknown_voter_host(source, &config);
-    let not_checked = &mut source.not_checked;
-    if !unresolved.is_empty() {
-        not_checked.push(UncheckedInput::ProviderValues { keys: unresolved });
-    }
-    if !withheld.is_empty() {
-        not_checked.push(UncheckedInput::WithheldValues { keys: withheld });
-    }
-    not_checked.extend(unknown_host);
+    source.not_checked.extend(chain!(
+        non_empty(unresolved).map(UncheckedInput::ProviderValues),
+        non_empty(withheld).map(UncheckedInput::WithheldValues),
+        unknown_host,
+    ));
     Ok(config)
 }
 

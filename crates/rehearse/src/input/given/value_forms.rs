@@ -4,20 +4,12 @@
 use std::iter::once;
 use std::mem::replace;
 use std::path::Path;
-use std::sync::LazyLock;
 
 use files::misplaced_secret::has_secret_key;
-use regex_lite::Regex;
 use releases::definitions::{Definition, Validator, ValueKind};
 use releases::{Definitions, Release, split_listener_prefix};
 
-macro_rules! pattern {
-    ($text:expr) => {{
-        static PATTERN: LazyLock<Regex> =
-            LazyLock::new(|| Regex::new($text).expect("the pattern is valid"));
-        &*PATTERN
-    }};
-}
+use super::pattern::pattern;
 
 /// The pattern of an address after `$prefix`. Only an IPv6 address has more colons; another one may be that of a `key:value` line.
 macro_rules! address {

@@ -9,10 +9,9 @@ use terminal::Diagnosis;
 
 use super::plan_error::diagnosis;
 use crate::diagnose::Assumption;
-use crate::input::given::entry_point_exit::Exit;
-use crate::input::given::{InputNode, NodesArgs, UncheckedInput};
+use crate::input::given::{InputNode, NodesArgs};
 use crate::planning::{self, Assignment, Entry, NextConfigs, PathLine, Setup};
-use crate::verdict::{AcceptError, Accepted, EarlyExit, Inputs, NodeInput};
+use crate::verdict::{AcceptError, Accepted, Inputs};
 use crate::{Plan, PlannedNode};
 
 /// The files of a cluster's nodes, what is known about them, and the steps to rehearse.
@@ -58,17 +57,12 @@ impl LoadedCluster {
         let next_configs = files.read_next_configs(&mut sources, &rules)?;
         let plans = planning::plans(plan, &files.steps, &next_configs, &rules)
             .map_err(|error| diagnosis(error, &ids))?;
-        let not_checked = sources.iter().flat_map(|source| &source.not_checked);
-        let unverified_services = not_checked.filter_map(|unchecked| match unchecked {
-            UncheckedInput::HostName { service, .. } => Some(service.clone()),
-            _ => None,
-        });
-        let unverified_services: Vec<String> = unverified_services.collect();
-        let now_ms = files.nodes.now.map(|_| files.nodes.clock_ms());
+        let unverified_services =
+            Vec::from_iter(sources.iter().flat_map(InputNode::unverified_services));
         let nodes = sources
             .iter_mut()
             .map(|source| {
-                let mut node = node_input(source, &unverified_services, now_ms);
+                let mut node = source.take_input(&unverified_services, files.nodes.now);
                 if source.collection.is_none() {
                     node.was_stopped = is_stop_confirmed;
                     node.is_state_assumed =
@@ -230,67 +224,4 @@ fn distinct_ids(sources: &[InputNode]) -> Result<Vec<NodeId>, Diagnosis> {
         nodes.push(node);
     }
     Ok(nodes)
-}
-
-/// Converts a node's files to input for the verdict. `unverified_services` are the Docker Compose services whose host name may not match
-/// their address in the quorum configuration.
-fn node_input(
-    source: &mut InputNode,
-    unverified_services: &[String],
-    now_ms: Option<i64>,
-) -> NodeInput {
-    let was_running = source.collection.map(|collection| collection.was_running);
-    let service = source.setting("node.id").service;
-    let on_disk = source.found.iter().filter(|file| file.is_meta_properties());
-    let files = source.loaded.disk.files_in("");
-    let in_memory =
-        files.filter(|file| disk::path::file_name(file.name) == config::meta_properties::FILE_NAME);
-    let mut node = NodeInput {
-        start_ms: now_ms.or(source.collection.map(|collection| collection.time_ms)),
-        segments: std::mem::take(&mut source.segments),
-        unread_folders: std::mem::take(&mut source.unreadable_folders),
-        unloaded_copies: std::mem::take(&mut source.unloaded_copies),
-        // A copy with a leftover lock file counts as complete: an unclean stop, not a partial copy, explains its missing clean-shutdown marker.
-        is_complete: source.collection.is_some() || source.has_lock_file,
-        was_stopped: was_running == Some(false),
-        was_seen_running: was_running == Some(true),
-        notes: [source.notes.as_slice(), &source.loaded.notes].concat(),
-        is_vote_assumed: source.has_idle_command()
-            || service
-                .as_ref()
-                .is_some_and(|name| unverified_services.contains(name)),
-        exit: source.exit.as_ref().map(early_exit),
-        cluster_id_variable: source.cluster_id_variable(),
-        lock_notes: source.lock_notes.clone(),
-        has_links: source.has_links,
-        is_container: service.is_some(),
-        is_formatted_in_memory: in_memory.count()
-            > on_disk.count() + source.other_directories.len(),
-        other_directories: source.other_directories.clone(),
-        ..NodeInput::default()
-    };
-    node.notes.retain(|note| !source.lock_notes.contains(note));
-    for unchecked in source.not_checked.clone() {
-        let text = unchecked.to_string();
-        if unchecked.is_assumption() {
-            node.assumed.push(text.clone());
-        }
-        node.not_checked.push(((&unchecked).into(), text));
-        match unchecked {
-            UncheckedInput::NoVolume { dir } => node.without_volume.push(dir),
-            UncheckedInput::UnknownHost { host, service } => {
-                node.unknown_hosts.push((host, service));
-            }
-            // Unchecked log directories might make the broker exit, and on a combined node that also stops the controller's vote.
-            UncheckedInput::LogDirEntries { .. } => node.is_vote_assumed = true,
-            _ => {}
-        }
-    }
-    node
-}
-
-fn early_exit(exit: &Exit) -> EarlyExit {
-    let mut early = EarlyExit::new(exit.cause, format!("{}; {}", exit.problem, exit.advice));
-    (early.is_container, early.is_of_format) = (exit.is_container, exit.is_of_format);
-    early
 }

@@ -10,7 +10,7 @@ use terminal::Diagnosis;
 use super::cluster::{ClusterFiles, LoadedCluster};
 use super::plan_error::of_problem;
 use crate::diagnose::Assumption;
-use crate::input::given::{DataLocation, NodesArgs, Timestamp};
+use crate::input::given::{DataLocation, NodesArgs};
 use crate::planning::{Assignment, PathLine, PathStep};
 use crate::recovery::Sequential;
 use crate::verdict::{Inputs, Requirement, Verdict};
@@ -137,7 +137,7 @@ impl Request {
 
     /// Sets the initial time of the nodes' clocks, in milliseconds since 1970.
     pub fn now_ms(mut self, time: i64) -> Self {
-        self.files.nodes.now = Some(Timestamp(time));
+        self.files.nodes.now = Some(time);
         self
     }
 

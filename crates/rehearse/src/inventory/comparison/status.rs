@@ -1,7 +1,6 @@
 //! Whether the records of a log are kept, lost or unknown.
 
 use std::collections::BTreeSet;
-use std::fmt;
 
 use crate::inventory::entity::Entity;
 
@@ -18,49 +17,44 @@ pub(crate) enum LogStatus {
 }
 
 /// Why a [`LogStatus`] is unknown, from the mildest reason to the most serious. `Display` explains each; "given" means in the input.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, thiserror::Error,
+)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Uncertainty {
+    #[error("a registered broker is not given")]
     BrokerNotGiven,
+    #[error("a voter is not given")]
     VoterNotGiven,
     /// All input logs are empty, either because the cluster is new or because they were deleted.
+    #[error("no given log has content")]
     NoContent,
+    #[error("the leader has deleted the given records before the comparison")]
     NoOrigin,
+    #[error("a copy of log files was not read")]
     UnloadedCopy,
+    #[error("a gap prevents the comparison of the logs")]
     Gap,
     /// A log ends in zeros, which may have replaced records that no other log has.
+    #[error("a log ends in zeros, which may have been records")]
     ZeroedTail,
     /// The metadata still assigns a partition to a node that does not load its only folder.
+    #[error("a node does not load the only folder of a partition")]
     MisplacedFolder,
+    #[error("no log is complete")]
     AllLogsTorn,
+    #[error("a restart can replay the log wrongly")]
     UnsafeRestart,
+    #[error("another election can end differently")]
     OtherElection,
+    #[error("a run or a part of the deployment was not simulated")]
     NotSimulated,
+    #[error("no active controller has loaded its metadata at the end")]
     NotCompared,
 }
 
 impl Default for LogStatus {
     fn default() -> Self {
         LogStatus::Unknown(Uncertainty::NotCompared, BTreeSet::new())
-    }
-}
-
-impl fmt::Display for Uncertainty {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::BrokerNotGiven => "a registered broker is not given",
-            Self::VoterNotGiven => "a voter is not given",
-            Self::NoContent => "no given log has content",
-            Self::NoOrigin => "the leader has deleted the given records before the comparison",
-            Self::UnloadedCopy => "a copy of log files was not read",
-            Self::Gap => "a gap prevents the comparison of the logs",
-            Self::ZeroedTail => "a log ends in zeros, which may have been records",
-            Self::MisplacedFolder => "a node does not load the only folder of a partition",
-            Self::AllLogsTorn => "no log is complete",
-            Self::UnsafeRestart => "a restart can replay the log wrongly",
-            Self::OtherElection => "another election can end differently",
-            Self::NotSimulated => "a run or a part of the deployment was not simulated",
-            Self::NotCompared => "no active controller has loaded its metadata at the end",
-        })
     }
 }

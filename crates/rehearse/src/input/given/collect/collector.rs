@@ -26,7 +26,7 @@ use super::folder::{self, Scan};
 use super::member::{ZeroPaddingReader, append_member, read_failure, stored_content};
 use super::open_files::{OpenFiles, is_metadata_log};
 use crate::input::given::collect_format::{
-    self as format, Collection, Configuration, Directory, Log, Manifest,
+    self as format, CollectArchive, Collection, Configuration, Directory, Log,
 };
 use crate::input::given::directories::Directories;
 use crate::input::given::log_recovery::LogRecovery;
@@ -339,7 +339,7 @@ impl<'a> Writer<'a> {
     }
 
     fn finish(mut self, collector: Collector, collection: Collection) -> io::Result<Report> {
-        let manifest = Manifest {
+        let manifest = CollectArchive {
             notice: match collector.masking {
                 Masking::None => SECRETS_NOTICE.to_owned(),
                 _ => MASKED_NOTICE.to_owned(),

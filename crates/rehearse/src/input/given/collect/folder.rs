@@ -61,8 +61,8 @@ fn scan_with(
         let summary = partition_files.summary();
         // A batch that is being appended looks torn, so damage is reported only if two scans agree.
         let is_intact = summary
-            .iter()
-            .all(|summary| summary.as_ref().is_ok_and(|log| log.torn_end.is_none()));
+            .as_ref()
+            .is_none_or(|log| matches!(log, Log::Known(log) if log.torn_end.is_none()));
         let is_stable = !may_change || list().is_ok_and(|after| after == listing);
         let (files, folders) = (listing.names.iter(), listing.subfolders.iter());
         let of_files =
@@ -74,7 +74,7 @@ fn scan_with(
             folder: Folder {
                 name: name.to_owned(),
                 files: listing.small_files,
-                log: summary.map(Log::from),
+                log: summary,
             },
             has_links: listing.has_links,
             has_segments: partition_files.has_segments(),

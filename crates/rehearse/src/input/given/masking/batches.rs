@@ -6,20 +6,15 @@ use std::ops::Range;
 use bytes::{Buf as _, Bytes};
 use flate2::read::MultiGzDecoder;
 use flate2::{Compression, GzBuilder};
-use raft_log::batch::{
-    BATCH_OVERHEAD, Batch, Checksum, LOG_OVERHEAD, MAX_BATCH_SIZE_BYTES, read_batches_with,
-};
+use raft_log::batch::{BATCH_OVERHEAD, Batch, Checksum, MAX_BATCH_SIZE_BYTES};
 
 use super::erase::{MASK, erase};
 use super::records::Masker;
+use crate::inventory::framing::{LENGTH, MAGIC, PRODUCER, begins_header, first_batch, set_length};
 
 // The fields of a batch header: see `raft_log::batch`.
-const LENGTH: Range<usize> = 8..LOG_OVERHEAD;
-const MAGIC: usize = 16;
 const CRC: Range<usize> = 17..21;
 const CODEC: usize = 22;
-/// Producer id, producer epoch and base sequence, which are all -1 in a metadata file.
-const PRODUCER: Range<usize> = 43..57;
 
 const CODEC_BITS: u8 = 0x07;
 const GZIP: i16 = 1;
@@ -90,14 +85,6 @@ impl<'a, R: Read> MaskedBatches<'a, R> {
     }
 }
 
-fn first_batch(bytes: &Bytes, checksum: Checksum) -> Option<Batch> {
-    read_batches_with("", bytes, 0, checksum).next()?.ok()
-}
-
-fn begins_header(bytes: &[u8]) -> bool {
-    bytes.get(MAGIC) == Some(&2) && bytes.get(PRODUCER) == Some(&[0xff; 14])
-}
-
 fn has_valid_checksum(batch: &[u8]) -> bool {
     batch[CRC] == crc32c::crc32c(&batch[CRC.end..]).to_be_bytes()
 }
@@ -111,11 +98,6 @@ fn copy_validity(original: &[u8], masked: &mut [u8]) {
         !crc
     };
     masked[CRC].copy_from_slice(&crc.to_be_bytes());
-}
-
-fn set_length(batch: &mut [u8]) {
-    let length = (batch.len() - LOG_OVERHEAD) as i32;
-    batch[LENGTH].copy_from_slice(&length.to_be_bytes());
 }
 
 /// Erases bytes that are no valid batch, except for what a reader reports of them: a header, or else its length and its magic.

@@ -1,20 +1,6 @@
 //! Normalizes unquoted YAML scalars. Compose parses and reformats them with Go, so `010` reaches the container as `8`.
 
-use std::sync::LazyLock;
-
-use regex_lite::Regex;
-
-fn pattern(text: &str) -> Regex {
-    Regex::new(text).expect("the pattern is a constant")
-}
-
-static FLOAT: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r"^[-+]?(\.\d+|\d+(\.\d*)?)([eE][-+]?\d+)?$"));
-static TIME: LazyLock<Regex> = LazyLock::new(|| {
-    pattern(
-        r"^(\d{4})-(0?[1-9]|1[0-2])-(0?[1-9]|[12]\d|3[01])(?:([Tt ])(\d\d:\d\d:\d\d)(\.\d+)?(Z|[-+]\d\d:\d\d)?)?$",
-    )
-});
+use crate::input::given::pattern::pattern;
 
 /// The normalized text of an unquoted scalar; `None` for null.
 pub(super) fn resolve(text: &str) -> Option<String> {
@@ -53,8 +39,9 @@ fn normalize_integer(text: &str) -> Option<String> {
 
 /// Formats a float as Go does, using an exponent for magnitudes outside 0.0001 to 999999. `None` if the text is not a float.
 fn normalize_float(text: &str) -> Option<String> {
+    let float = pattern!(r"^[-+]?(\.\d+|\d+(\.\d*)?)([eE][-+]?\d+)?$");
     let value = text.parse::<f64>().ok();
-    let value = value.filter(|value| value.is_finite() && FLOAT.is_match(text))?;
+    let value = value.filter(|value| value.is_finite() && float.is_match(text))?;
     let scientific = format!("{value:e}");
     let (digits, exponent) = scientific.split_once('e')?;
     Some(match exponent.parse::<i32>().ok()? {
@@ -64,7 +51,10 @@ fn normalize_float(text: &str) -> Option<String> {
 }
 
 fn normalize_time(text: &str) -> Option<String> {
-    let parts = TIME.captures(text)?;
+    let time = pattern!(
+        r"^(\d{4})-(0?[1-9]|1[0-2])-(0?[1-9]|[12]\d|3[01])(?:([Tt ])(\d\d:\d\d:\d\d)(\.\d+)?(Z|[-+]\d\d:\d\d)?)?$"
+    );
+    let parts = time.captures(text)?;
     let part = |at| parts.get(at).map(|part| part.as_str());
     let date = format!("{}-{:0>2}-{:0>2}", &parts[1], &parts[2], &parts[3]);
     scenario::moment::parse(&date)?;
