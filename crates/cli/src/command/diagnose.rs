@@ -1,7 +1,6 @@
 //! `kraftsim diagnose`: explains why a quorum has no leader, and which data each recovery procedure would lose.
 
 mod answer;
-mod deployment;
 mod details;
 mod script;
 
@@ -10,18 +9,21 @@ use std::path::PathBuf;
 
 use clap::Args;
 use engine::describe::counted;
+use records::NodeId;
 use rehearse::Workers as _;
-use rehearse::recovery::Diagnosis;
+use rehearse::input::given::InputNode;
+use rehearse::recovery::{Deployment, Diagnosis, Setting, Syntax};
 use rehearse::verdict::ProblemKind;
+use serde_json::json;
 use terminal::{CommandError, Console, Exit};
 use viewer::summary::Block;
 
-use self::deployment::NodeFiles;
 use super::rehearse::path_file::{PathFile, read_text};
 use super::rehearse::runner::Runner;
 use super::rehearse::settings::cluster_options;
 use super::rehearse::{CopiesArgs, cluster, report_interruption};
 use crate::log_args::LogArgs;
+use crate::output::joined;
 use crate::verdict::{CommandOutcome, VerdictArgs, exit_status};
 
 const AFTER_HELP: &str = "\
@@ -58,8 +60,7 @@ pub struct DiagnoseArgs {
 /// Runs the command.
 pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let copies = with_path_files(args, console)?;
-    let mut releases = copies.on.iter();
-    if releases.any(|entry| entry.release.runs_on_jars()) {
+    if copies.on.iter().any(|entry| entry.release.runs_on_jars()) {
         let error = terminal::Diagnosis::new(
             "diagnose needs the model, whose exits tell it the cause and the recovery procedure",
         );
@@ -97,7 +98,7 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
     }
     let summary = answer::summary(&cluster, &diagnosis);
     let verdict = CommandOutcome::new("diagnose", &batch, &summary);
-    let document = || cluster::with_running_nodes(&cluster, &diagnosis);
+    let document = || joined([json!(diagnosis), cluster::when_copied(&cluster)]);
     args.output.give(console, &verdict, document)
 }
 
@@ -135,5 +136,39 @@ fn commands(diagnosis: &Diagnosis, number: usize) -> Result<Block, terminal::Dia
                 .found(counted(diagnosis.procedures.len() as u64, "procedure"))
                 .advice("without this option, diagnose lists them; 0 is the backup alone"),
         ),
+    }
+}
+
+/// Maps settings and paths to the user's files, for the commands of a recovery procedure.
+struct NodeFiles<'a>(&'a [InputNode]);
+
+impl NodeFiles<'_> {
+    fn input_node(&self, node: NodeId) -> Option<&InputNode> {
+        self.0.iter().find(|input| input.node() == node)
+    }
+}
+
+impl Deployment for NodeFiles<'_> {
+    fn setting(&self, node: NodeId, key: &str) -> Option<Setting> {
+        let input = self.input_node(node)?;
+        let setting = input.setting(key);
+        let syntax = if !setting.is_property() {
+            Syntax::Other
+        } else if input.has_continuations(&setting) {
+            Syntax::PropertiesWithContinuations
+        } else {
+            Syntax::Properties
+        };
+        Some(Setting::new(
+            &setting.name,
+            &setting.file,
+            setting.to_string(),
+            syntax,
+        ))
+    }
+
+    fn host_path(&self, node: NodeId, path: &str) -> String {
+        self.input_node(node)
+            .map_or_else(|| path.to_owned(), |input| input.host_path(path))
     }
 }

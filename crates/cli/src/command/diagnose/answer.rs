@@ -353,7 +353,7 @@ fn no_procedure_message(diagnosis: &Diagnosis) -> String {
     let (verdict, facts) = (&diagnosis.verdict, &diagnosis.facts);
     let has_facts = |id| facts.iter().any(|facts| facts.node == id);
     let is_metadata = |entity: &Entity| !matches!(entity, Entity::PartitionFolder { .. });
-    let hint = if verdict.has(|kind| matches!(kind, Kind::Interrupted)) {
+    let hint = if verdict.has(|kind| *kind == Kind::Interrupted) {
         return "the search for a recovery procedure was interrupted".to_owned();
     } else if let Some(bugs) = blocking_bugs(diagnosis) {
         let names = bugs.join(",");

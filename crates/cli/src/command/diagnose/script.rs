@@ -131,13 +131,12 @@ fn block(steps: &[Instruction], done: usize) -> Vec<Line> {
     }
     if let Some(node) = steps[first].node {
         let dir = steps[first].relative_directory.as_deref();
-        let folder =
-            dir.map(|dir| format!(", in the folder from which {dir} is its log directory"));
-        let heading = format!(
-            "# on the host of node {node}{}:",
-            folder.unwrap_or_default()
-        );
-        lines.push(line(Tone::Strong, heading));
+        let folder = dir
+            .map_or_default(|dir| format!(", in the folder from which {dir} is its log directory"));
+        lines.push(line(
+            Tone::Strong,
+            format!("# on the host of node {node}{folder}:"),
+        ));
     }
     lines.push(line(Tone::Strong, "(set -e"));
     if let Some(check) = &steps[first].host_check {

@@ -14,7 +14,7 @@ use super::issues::TO_DO;
 use crate::problems::known_bug_steps;
 
 /// The first line. Its label follows from the result and the exit status.
-pub(in crate::command) fn headline(verdict: &Verdict, text: String) -> Summary {
+pub(crate) fn headline(verdict: &Verdict, text: String) -> Summary {
     let mut summary = crate::verdict::headline(&verdict.batch(), text);
     // The text names the open question itself.
     summary.blocks.clear();
@@ -25,7 +25,7 @@ pub(in crate::command) fn headline(verdict: &Verdict, text: String) -> Summary {
 }
 
 /// The opening of an answer without a verdict: what is open, and how to settle it. `None` if there is a verdict.
-pub(in crate::command) fn open_question(verdict: &Verdict) -> Option<Summary> {
+pub(crate) fn open_question(verdict: &Verdict) -> Option<Summary> {
     let question = verdict.open_question()?;
     let title = question.headline(verdict.results());
     let action = match &question.kind {
@@ -47,10 +47,7 @@ pub(in crate::command) fn open_question(verdict: &Verdict) -> Option<Summary> {
 }
 
 /// The whole answer if the problems exist only in case the nodes were stopped. It gives no advice, which could harm running nodes.
-pub(in crate::command) fn unknown_state(
-    cluster: &LoadedCluster,
-    verdict: &Verdict,
-) -> Option<Summary> {
+pub(crate) fn unknown_state(cluster: &LoadedCluster, verdict: &Verdict) -> Option<Summary> {
     let nodes = verdict
         .assumptions()
         .find_map(|assumption| match assumption {
@@ -73,7 +70,7 @@ pub(in crate::command) fn unknown_state(
 }
 
 /// The option that turns a failure into exit status 0, if there is one. `verdicts` has one entry for each order of a roll.
-pub(in crate::command) fn accept_option(verdicts: &[Verdict]) -> Option<Block> {
+pub(crate) fn accept_option(verdicts: &[Verdict]) -> Option<Block> {
     let names = verdicts.iter().map(Verdict::names_to_accept);
     let names: BTreeSet<String> = names
         .collect::<Option<Vec<_>>>()?
@@ -85,14 +82,14 @@ pub(in crate::command) fn accept_option(verdicts: &[Verdict]) -> Option<Block> {
 }
 
 /// The option that accepts the remaining warnings of a rehearsal that has not failed.
-pub(in crate::command) fn accept_warnings(verdict: &Verdict) -> Option<Block> {
+pub(crate) fn accept_warnings(verdict: &Verdict) -> Option<Block> {
     let problems = verdict.problems.iter();
     let names = super::issues::names(problems.filter(|problem| !problem.is_accepted));
     let has_warnings = !names.is_empty() && verdict.conclusion() == Conclusion::Success;
     has_warnings.then(|| Block::command("to accept", format!("--accept {}", join(names, ","))))
 }
 
-pub(in crate::command) fn accepted_bugs(verdict: &Verdict) -> Vec<Summary> {
+pub(crate) fn accepted_bugs(verdict: &Verdict) -> Vec<Summary> {
     let bugs = verdict.known_bugs();
     let accepted = bugs.iter().filter(|(_, state)| state.is_accepted());
     let summary = |(name, _): (&str, _)| {

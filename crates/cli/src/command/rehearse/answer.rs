@@ -134,9 +134,8 @@ fn headline(verdict: &Verdict, all: &[Issue], is_broken: bool) -> String {
     if parts.len() < doubts.len() && !is_broken {
         parts.push(format!("{} more below", doubts.len() - parts.len()));
     }
-    let no_rollback =
-        no_rollback(verdict).map(|(index, _)| format!("; no rollback after step {}", index + 1));
-    let no_rollback = no_rollback.unwrap_or_default();
+    let no_rollback = no_rollback(verdict)
+        .map_or_default(|(index, _)| format!("; no rollback after step {}", index + 1));
     let unmet = verdict.problems.iter();
     let unmet: Vec<_> = unmet
         .filter(|problem| matches!(problem.kind, Kind::Unmet(..)))
@@ -162,7 +161,7 @@ fn headline(verdict: &Verdict, all: &[Issue], is_broken: bool) -> String {
 }
 
 /// The issues of a plan, with the reasons that its runs show, and what to do about each.
-pub(super) fn issues<'a>(cluster: &LoadedCluster, verdict: &'a Verdict) -> Vec<Issue<'a>> {
+fn issues<'a>(cluster: &LoadedCluster, verdict: &'a Verdict) -> Vec<Issue<'a>> {
     let (mut all, mut given_advice) = (Issue::all(verdict, |_| true), BTreeSet::new());
     for issue in &mut all {
         let shown_step = issue.problems[0].step;
@@ -327,7 +326,7 @@ fn no_rollback(verdict: &Verdict) -> Option<(usize, Release)> {
     })
 }
 
-pub(super) fn rollback_advice(verdict: &Verdict, runs: &Runs) -> Option<String> {
+fn rollback_advice(verdict: &Verdict, runs: &Runs) -> Option<String> {
     let (index, release) = no_rollback(verdict)?;
     let mut tried = runs.first.phases[index].rollbacks.iter();
     let obstacle = tried.find_map(|rollback| {

@@ -71,7 +71,7 @@ impl CopiesArgs {
         of_range.or(self.seed).unwrap_or(1)
     }
 
-    pub(in crate::command) fn run_settings(&self) -> RunSettings {
+    pub(crate) fn run_settings(&self) -> RunSettings {
         RunSettings {
             seeds: self.seeds.map(|seeds| seeds.count),
             ..RunSettings::default()

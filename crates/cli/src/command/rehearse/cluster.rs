@@ -8,7 +8,7 @@ use itertools::join;
 use records::NodeId;
 use rehearse::input::rehearsal::{ClusterFiles, LoadedCluster};
 use rehearse::planning::PathLine;
-use serde::Serialize;
+use serde_json::{Value, json};
 use terminal::{CommandError, Console, Diagnosis};
 use viewer::summary::Block;
 
@@ -18,7 +18,7 @@ use crate::output::node_numbers;
 const NOT_RUNNING: (&str, &str) = ("not running", "not_running");
 
 /// Reads the nodes, and builds the plans that start them and then apply `steps`. `warnings` may explain an error, too.
-pub(in crate::command) fn read(
+pub(crate) fn read(
     copies: &CopiesArgs,
     steps: &[PathLine],
     warnings: &mut Vec<String>,
@@ -41,7 +41,7 @@ pub(in crate::command) fn read(
 }
 
 /// Calls `read`, and prints its warnings even if it fails.
-pub(in crate::command) fn with_warnings<T>(
+pub(crate) fn with_warnings<T>(
     console: &mut Console,
     read: impl FnOnce(&mut Vec<String>) -> Result<T, Diagnosis>,
 ) -> Result<T, CommandError> {
@@ -54,7 +54,7 @@ pub(in crate::command) fn with_warnings<T>(
 }
 
 /// The nodes whose archives record that Kafka was not running.
-pub(in crate::command) fn stopped_nodes(cluster: &LoadedCluster) -> Vec<NodeId> {
+pub(crate) fn stopped_nodes(cluster: &LoadedCluster) -> Vec<NodeId> {
     let stopped = states(cluster).remove(&NOT_RUNNING);
     stopped.unwrap_or_default()
 }
@@ -92,28 +92,16 @@ fn states(cluster: &LoadedCluster) -> BTreeMap<(&'static str, &'static str), Vec
 }
 
 /// Which nodes were running when their files were copied.
-pub(in crate::command) fn running_nodes(cluster: &LoadedCluster) -> Block {
+pub(crate) fn running_nodes(cluster: &LoadedCluster) -> Block {
     let states = states(cluster).into_iter();
     let states = states.map(|((text, _), ids)| format!("{}: {text}", nodes(&ids)));
     Block::step("when copied", join(states, "; "))
 }
 
-/// Adds the key `when_copied`, which says the same as [`running_nodes`], to a JSON document.
-pub(in crate::command) fn with_running_nodes<T: Serialize>(
-    cluster: &LoadedCluster,
-    document: T,
-) -> impl Serialize + use<T> {
-    #[derive(Serialize)]
-    struct Document<T> {
-        #[serde(flatten)]
-        rest: T,
-        when_copied: BTreeMap<&'static str, Vec<i32>>,
-    }
-    let states = states(cluster).into_iter();
-    Document {
-        rest: document,
-        when_copied: states
-            .map(|((_, key), ids)| (key, node_numbers(&ids)))
-            .collect(),
-    }
+/// A JSON object with the key `when_copied`, which says the same as [`running_nodes`].
+pub(crate) fn when_copied(cluster: &LoadedCluster) -> Value {
+    let states = states(cluster)
+        .into_iter()
+        .map(|((_, key), ids)| (key, node_numbers(&ids)));
+    json!({"when_copied": BTreeMap::from_iter(states)})
 }

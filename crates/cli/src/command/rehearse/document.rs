@@ -6,23 +6,13 @@ use records::NodeId;
 use rehearse::diagnose::deduplicate;
 use rehearse::input::given::node_files::{indexed_log, list, shown_batches};
 use rehearse::input::given::subject::InputNode;
-use rehearse::input::rehearsal::LoadedCluster;
-use rehearse::verdict::Verdict;
-use rehearse::{Audit, NodeOutcome, PhaseEnd, PhaseOutcome, Plan, RunGroup, Runs};
-use serde::Serialize;
+use rehearse::{Audit, NodeOutcome, PhaseEnd, PhaseOutcome, Plan, RunGroup};
 use serde_json::{Value, json};
 
-use super::descriptions;
-use crate::builds::{Builds, JarsCaveats};
-use crate::output::strings;
-
-#[derive(Serialize)]
-struct Document {
-    #[serde(flatten)]
-    runs: Value,
-    #[serde(flatten)]
-    jars: Option<JarsCaveats>,
-}
+use super::cluster::when_copied;
+use super::phases;
+use super::prepared::{Judged, Prepared};
+use crate::output::{joined, strings};
 
 /// An object with node ids as keys, in the order of the entries.
 fn by_node(entries: impl Iterator<Item = (NodeId, Value)>) -> Value {
@@ -30,14 +20,14 @@ fn by_node(entries: impl Iterator<Item = (NodeId, Value)>) -> Value {
 }
 
 /// Builds the document: the input files, the result of each phase with the first seed, and the outcomes of all seeds.
-pub(super) fn document(
-    cluster: &LoadedCluster,
-    runs: &Runs,
-    verdict: &Verdict,
-    rules_not_consulted: &[String],
-    builds: &Builds,
-    secrets: Secrets,
-) -> impl Serialize {
+pub(super) fn document(prepared: &Prepared, judged: &Judged<'_>) -> Value {
+    let Prepared {
+        args,
+        cluster,
+        builds,
+        ..
+    } = prepared;
+    let (runs, secrets) = (judged.runs, Secrets::shown_if(args.show_secrets));
     let (sources, first) = (&cluster.sources, &runs.first);
     let groups = runs.groups(cluster.inputs.plans());
     let phases = first.phases.iter();
@@ -47,11 +37,10 @@ pub(super) fn document(
         "all_violations": Vec::from_iter(first.violations.iter().map(json::violation)),
         "hash": format!("{:016x}", first.hash),
         "outcomes": Vec::from_iter(groups.map(|(plan, group)| outcome(plan, group))),
-        "rules_not_consulted": rules_not_consulted,
-        "verdict": verdict.report(),
+        "rules_not_consulted": judged.unused_rules,
+        "verdict": judged.verdicts[0].report(),
     });
-    let jars = builds.caveats();
-    super::cluster::with_running_nodes(cluster, Document { runs, jars })
+    joined([runs, json!(builds.caveats()), when_copied(cluster)])
 }
 
 fn outcome(plan: &Plan, RunGroup { runs, example, .. }: &RunGroup) -> Value {
@@ -61,7 +50,7 @@ fn outcome(plan: &Plan, RunGroup { runs, example, .. }: &RunGroup) -> Value {
         let answers = phase.answers.iter();
         let answers = answers.map(|(command, text)| json!({"command": command, "answer": text}));
         json!({
-            "step": descriptions::phase(plan, index),
+            "step": phases::describe(plan, index),
             "outcome": phase.verdict.name(),
             "leader": phase.leader.map(|leader| leader.0),
             "losses": phase.losses,

@@ -7,18 +7,19 @@ use disk::{Disk as _, SharedFiles};
 use engine::playback::FinalNodeState;
 use files::json::Secrets;
 use files::loader::Loader;
-use files::new_folder::{Access, NewFolder, WriteError};
+use files::new_folder::{Access, NewFolder, WriteError, check_different, check_new_folder};
 use files::scenarios::ScenarioText;
 use records::NodeId;
 use rehearse::Runs;
-use rehearse::input::given::DataLocation;
+use rehearse::input::given::{DataLocation, InputNode};
 use rehearse::{Plan, PlannedNode, Rehearsal};
 use scenario::action::DiskAction;
-use scenario::{Command, Scenario, Spanned};
-use terminal::{Console, Diagnosis};
+use scenario::{Command, Scenario, Spanned, moment};
+use terminal::{CommandError, Console, Diagnosis};
 use viewer::summary::{Block, Summary};
 
-use super::descriptions;
+use super::phases;
+use super::prepared::Prepared;
 use crate::command::run;
 use crate::command::run::html::{HtmlOptions, REPORT_FILE};
 use crate::command::run::keep;
@@ -27,12 +28,61 @@ use crate::command::run::report::RunReport;
 /// The output subfolder with copies of the nodes' initial directories, which the exported scenarios load.
 const INPUT_DIR: &str = "found";
 
-pub(super) struct HtmlSettings<'a> {
-    pub(super) summary: &'a Summary,
-    pub(super) secrets: Secrets,
-    /// The command line that repeats the rehearsal.
-    pub(super) command_line: &'a [String],
-    pub(super) jar_releases: &'a [releases::Release],
+/// Validates the options early, so that an error does not appear only after all runs.
+pub(super) fn check(Prepared { args, cluster, .. }: &Prepared) -> Result<(), Diagnosis> {
+    check_different(&[
+        ("--write", &args.write),
+        ("--keep", &args.keep),
+        ("--report", &args.report),
+    ])?;
+    let (data, plans) = (&args.copies.nodes.data, cluster.inputs.plans());
+    for (option, target) in [("--write", &args.write), ("--keep", &args.keep)] {
+        if let Some(target) = target {
+            check_outside_data(option, target, data, plans)?;
+            check_new_folder(target, option)?;
+        }
+    }
+    if let Some(file) = &args.report {
+        check_outside_data("--report", file, data, plans)?;
+        crate::report_file::check(Some(file))?;
+    }
+    Ok(())
+}
+
+/// Writes what `--write`, `--report` and `--keep` ask for. One that fails does not prevent the others.
+pub(super) fn write(
+    prepared: &Prepared,
+    runs: &Runs,
+    summary: &Summary,
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    let (args, plans) = (&prepared.args, prepared.cluster.inputs.plans());
+    let mut command_line = console.typed.clone();
+    if args.copies.nodes.now.is_none() {
+        command_line.extend(["--now".to_owned(), moment::format(plans[0].clock_ms)]);
+    }
+    let write_result = args.write.as_deref().map_or(Ok(()), |dir| {
+        // The report needs no command line, because the scenarios next to it reproduce its runs.
+        let (reports, options) = replay_outcomes(prepared, runs, summary, console);
+        write_scenarios(&plans[0], &reports, &options, dir, console)
+    });
+    if args.write.is_some() && write_result.is_ok() {
+        prepared.builds.print_rerun_hint(console)?;
+    }
+    let report_result = args.report.as_deref().map_or(Ok(()), |file| {
+        let (reports, mut options) = replay_outcomes(prepared, runs, summary, console);
+        options.command_line = Some(&command_line);
+        options.save(file, &reports)?.warn(file, console);
+        Ok(())
+    });
+    let keep_result = args.keep.as_deref().map_or(Ok(()), |dir| {
+        if prepared.cluster.sources.iter().any(InputNode::is_masked) {
+            // A closed standard error must not keep the result from being printed.
+            let _ = console.notify("warning: the secrets in the files of --keep are masked: never copy them to a Kafka host");
+        }
+        save_final_directories(plans, runs, dir, console)
+    });
+    Ok(write_result.and(report_result).and(keep_result)?)
 }
 
 /// Creates an owner-only folder, because the nodes' files can contain secrets.
@@ -48,7 +98,7 @@ fn create_private_folder(
 }
 
 /// Rejects an output path inside a node's data directory, which must stay unmodified.
-pub(super) fn check_outside_data(
+fn check_outside_data(
     option: &str,
     target: &Path,
     data_dirs: &[DataLocation],
@@ -77,7 +127,7 @@ pub(super) fn check_outside_data(
 }
 
 /// Writes the final directories of each node to `DIR/ending-N/node-ID`.
-pub(super) fn save_final_directories(
+fn save_final_directories(
     plans: &[Plan],
     runs: &Runs,
     dir: &Path,
@@ -105,19 +155,16 @@ pub(super) fn save_final_directories(
 }
 
 /// Writes `DIR/ending-N.scenario` for each outcome, the input directories below `DIR/found`, and an HTML report.
-pub(super) fn write(
-    plans: &[Plan],
-    runs: &Runs,
+fn write_scenarios(
+    plan: &Plan,
+    reports: &[RunReport],
+    options: &HtmlOptions<'_>,
     dir: &Path,
-    html: &HtmlSettings<'_>,
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
     let write_error = |error: WriteError| error.to_diagnosis("--write");
-    let (reports, mut options) = replay_outcomes(plans, runs, html, console);
-    // The report needs no command line, because the scenarios next to it reproduce its runs.
-    options.command_line = None;
     create_private_folder(dir, "--write", console, |folder| {
-        for (node, name, directory) in directories(&plans[0]) {
+        for (node, name, directory) in directories(plan) {
             let mut disk = node.disk.clone();
             // The directories of an unformatted node need not exist.
             let result = if disk.list(&directory).is_ok() {
@@ -127,29 +174,16 @@ pub(super) fn write(
             };
             result.map_err(write_error)?;
         }
-        for report in &reports {
+        for report in reports {
             let text = report.file_text();
             folder
                 .file(&report.source.name, text.as_bytes())
                 .map_err(write_error)?;
         }
         folder
-            .file(REPORT_FILE, &options.render(&reports))
+            .file(REPORT_FILE, &options.render(reports))
             .map_err(write_error)
     })
-}
-
-pub(super) fn write_html_report(
-    plans: &[Plan],
-    runs: &Runs,
-    file: &Path,
-    html: &HtmlSettings<'_>,
-    console: &mut Console,
-) -> Result<(), Diagnosis> {
-    let (reports, options) = replay_outcomes(plans, runs, html, console);
-    let access = options.save(file, &reports)?;
-    access.warn(file, console);
-    Ok(())
 }
 
 /// Yields `(node, path in the output folder, configured path)` for each directory of each node.
@@ -166,12 +200,13 @@ fn directories(plan: &Plan) -> impl Iterator<Item = (&PlannedNode, String, Strin
 
 /// Converts each outcome's example run to a scenario, and runs it on in-memory copies of the nodes' directories.
 /// A scenario that fails to reproduce its run is omitted, with a warning in the summary of the returned options.
-fn replay_outcomes<'a>(
-    plans: &[Plan],
+fn replay_outcomes(
+    prepared: &Prepared,
     runs: &Runs,
-    html: &HtmlSettings<'a>,
+    summary: &Summary,
     console: &mut Console,
-) -> (Vec<RunReport>, HtmlOptions<'a>) {
+) -> (Vec<RunReport>, HtmlOptions<'static>) {
+    let (plans, jars) = (prepared.cluster.inputs.plans(), prepared.builds.releases());
     let mut shared = SharedFiles::default();
     let (mut loads, mut input_files) = (Vec::new(), BTreeMap::new());
     for (node, name, directory) in directories(&plans[0]) {
@@ -183,7 +218,8 @@ fn replay_outcomes<'a>(
         input_files.insert(name, files);
         shared.extend(&node.disk.shared_files());
     }
-    let (mut reports, mut summary) = (Vec::new(), html.summary.clone());
+    let (mut reports, mut options) = (Vec::new(), HtmlOptions::answering(summary));
+    options.secrets = Secrets::shown_if(prepared.args.show_secrets);
     for (number, (plan, group)) in (1..).zip(runs.groups(plans)) {
         let name = format!("ending-{number}.scenario");
         let replay = |text| {
@@ -194,7 +230,7 @@ fn replay_outcomes<'a>(
             };
             let mut loader = Loader::with_files(&source.path, input_files.clone());
             loader.shared = shared.clone();
-            run::run_with_loader(source, html.jar_releases, &viewer::options(), loader)
+            run::run_with_loader(source, jars, &viewer::options(), loader)
         };
         let report = replay(as_scenario(plan, &group.example, &loads)).and_then(|report| {
             // A scenario fails for more than a rehearsal, such as an exit by design. It expects that, so that both have one verdict.
@@ -224,13 +260,8 @@ fn replay_outcomes<'a>(
         let note = format!("outcome {number} cannot be shown as a scenario: {reason}");
         // A closed standard error must not keep the result from being printed.
         let _ = console.notify(&format!("warning: {note}"));
-        summary.push(Block::warning(note));
+        options.summary.push(Block::warning(note));
     }
-    let options = HtmlOptions {
-        command_line: Some(html.command_line),
-        secrets: html.secrets,
-        ..HtmlOptions::answering(&summary)
-    };
     (reports, options)
 }
 
@@ -248,7 +279,7 @@ fn as_scenario(plan: &Plan, run: &Rehearsal, loads: &[Command]) -> String {
     let declaration_count = run.script.iter().take_while(is_declaration).count();
     let (declarations, actions) = run.script.split_at(declaration_count);
     let scenario = Scenario::from_commands("", &[declarations, loads, actions].concat());
-    let steps = (0..=plan.steps.len()).map(|index| descriptions::phase(plan, index));
+    let steps = (0..=plan.steps.len()).map(|index| phases::describe(plan, index));
     let title = format!("A rehearsal: {}", itertools::join(steps, "; "));
     let title = scenario::action::Declaration::Title(title);
     format!("{title}\n{scenario}")

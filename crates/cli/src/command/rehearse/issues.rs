@@ -15,25 +15,25 @@ use viewer::summary::{Block, Summary, Tone};
 
 use crate::problems::{impact, known_bug_steps};
 
-pub(in crate::command) const TO_DO: &str = "what to do";
-pub(in crate::command) const COUNTS_NOTE: &str =
+pub(crate) const TO_DO: &str = "what to do";
+pub(crate) const COUNTS_NOTE: &str =
     "counts are possibilities, not probabilities: real timing differs";
 
 /// How many facts of an issue need no `--verbose`, unless it is a loss.
 const MAX_FACTS: usize = 5;
 
 /// Problems that an operator sees as one: the same problem in several steps, or all the symptoms of a cluster that does not work.
-pub(in crate::command) struct Issue<'a> {
+pub(crate) struct Issue<'a> {
     /// The most severe comes first.
-    pub(in crate::command) problems: Vec<&'a Problem>,
-    pub(in crate::command) title: String,
+    pub(crate) problems: Vec<&'a Problem>,
+    pub(crate) title: String,
     /// Each with its label.
-    pub(in crate::command) facts: Vec<(&'static str, String)>,
-    pub(in crate::command) actions: Vec<String>,
+    pub(crate) facts: Vec<(&'static str, String)>,
+    pub(crate) actions: Vec<String>,
 }
 
 /// Whether the problem shows that a step fails, and leaves the reason to the findings and responses of that step.
-pub(in crate::command) fn is_symptom(kind: &Kind) -> bool {
+pub(crate) fn is_symptom(kind: &Kind) -> bool {
     matches!(
         kind,
         Kind::NoController
@@ -85,10 +85,7 @@ fn rank(problem: &Problem) -> impl Ord + use<> {
 
 impl<'a> Issue<'a> {
     /// Groups the selected problems, the most severe first. A violation is left out if a loss or a fault explains it.
-    pub(in crate::command) fn all(
-        verdict: &'a Verdict,
-        is_selected: impl Fn(&Kind) -> bool,
-    ) -> Vec<Self> {
+    pub(crate) fn all(verdict: &'a Verdict, is_selected: impl Fn(&Kind) -> bool) -> Vec<Self> {
         let is_explained = verdict.has(|kind| kind.is_loss() || matches!(kind, Kind::Fault(_)));
         let (mut problems, question) = (Vec::from_iter(&verdict.problems), verdict.open_question());
         problems.retain(|problem| match &problem.kind {
@@ -140,8 +137,10 @@ impl<'a> Issue<'a> {
             problems: problems.to_vec(),
         };
         let (mut later_symptoms, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut steps = BTreeSet::new();
         for problem in problems {
             let step = problem.step.filter(|_| problem.step != problems[0].step);
+            steps.extend(step.map(|index| index + 1));
             for (label, fact) in facts(&problem.kind) {
                 if fact != issue.title && seen.insert(fact.clone()) {
                     issue.facts.push((label, in_step(step, &fact)));
@@ -155,10 +154,6 @@ impl<'a> Issue<'a> {
                 later_symptoms.push(title);
             }
         }
-        let steps = problems
-            .iter()
-            .filter(|other| other.step != problems[0].step);
-        let steps: BTreeSet<usize> = steps.filter_map(|other| Some(other.step? + 1)).collect();
         if !later_symptoms.is_empty() {
             issue.facts.push(("also", later_symptoms.join("; ")));
         } else if !steps.is_empty() {
@@ -168,11 +163,11 @@ impl<'a> Issue<'a> {
         issue
     }
 
-    pub(in crate::command) fn kind(&self) -> &'a Kind {
+    pub(crate) fn kind(&self) -> &'a Kind {
         &self.problems[0].kind
     }
 
-    pub(in crate::command) fn lead(&self) -> Lead<'a> {
+    pub(crate) fn lead(&self) -> Lead<'a> {
         match self.kind() {
             Kind::Fault(finding) | Kind::Irregularity(finding) => Lead::Finding(finding),
             kind => Lead::Problem(kind),
@@ -180,7 +175,7 @@ impl<'a> Issue<'a> {
     }
 
     /// The blocks of the facts, and those of the actions.
-    pub(in crate::command) fn blocks(&self) -> [Vec<Block>; 2] {
+    pub(crate) fn blocks(&self) -> [Vec<Block>; 2] {
         let facts = self.facts.iter();
         let mut facts: Vec<Block> = facts
             .map(|(label, fact)| Block::step(*label, fact))
@@ -199,7 +194,7 @@ impl<'a> Issue<'a> {
         self.kind().status() == Status::Passed && !matches!(self.kind(), Kind::DynamicQuorum { .. })
     }
 
-    pub(in crate::command) fn summary(&self) -> Summary {
+    pub(crate) fn summary(&self) -> Summary {
         let (tone, label) = match self.kind().status() {
             Status::Passed => (Tone::Strong, "note"),
             _ if self.problems[0].is_accepted => (Tone::Warning, "accepted"),
@@ -212,9 +207,7 @@ impl<'a> Issue<'a> {
 }
 
 /// The names with which `--accept` takes these problems.
-pub(in crate::command) fn name_step<'a>(
-    problems: impl Iterator<Item = &'a Problem>,
-) -> Option<Block> {
+pub(crate) fn name_step<'a>(problems: impl Iterator<Item = &'a Problem>) -> Option<Block> {
     let names = names(problems);
     (!names.is_empty()).then(|| Block::step("name", join(names, ", ")))
 }
@@ -260,8 +253,8 @@ fn facts(kind: &Kind) -> Vec<(&'static str, String)> {
             return entities.into_iter().chain(ranges).collect();
         }
         Kind::Violation(violation) => {
-            let node = violation.node.map(|id| format!("node {id}: "));
-            let (node, event) = (node.unwrap_or_default(), violation.message());
+            let node = violation.node.map_or_default(|id| format!("node {id}: "));
+            let event = violation.message();
             return vec![("event", format!("{node}{event} (check {})", violation.id))];
         }
         Kind::Messages(_) | Kind::Partitions(_) => "which",
@@ -339,7 +332,7 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
     Some(text.to_owned())
 }
 
-pub(in crate::command) fn tone(status: Status) -> Tone {
+pub(crate) fn tone(status: Status) -> Tone {
     match status {
         Status::Passed => Tone::Good,
         Status::Warning | Status::Incomplete | Status::NoVerdict => Tone::Warning,
@@ -349,7 +342,7 @@ pub(in crate::command) fn tone(status: Status) -> Tone {
 
 /// What the headline of an answer reports.
 #[derive(Clone, Copy)]
-pub(in crate::command) enum Lead<'a> {
+pub(crate) enum Lead<'a> {
     Finding(&'a Finding),
     Problem(&'a Kind),
 }
@@ -375,10 +368,7 @@ impl Lead<'_> {
 }
 
 /// The known bugs that can have caused `lead`, each with its workaround, and a section about those that the runs have only met.
-pub(in crate::command) fn known_causes(
-    verdict: &Verdict,
-    lead: Option<Lead<'_>>,
-) -> (Vec<Block>, Summary) {
+pub(crate) fn known_causes(verdict: &Verdict, lead: Option<Lead<'_>>) -> (Vec<Block>, Summary) {
     let names = failing_bugs(verdict).into_iter();
     let (causes, others): (Vec<_>, Vec<_>) =
         names.partition(|name| lead.is_none_or(|lead| lead.can_follow_from(name)));
@@ -418,7 +408,7 @@ fn failing_bugs(verdict: &Verdict) -> Vec<String> {
 }
 
 /// What the files record, how they were read, and what was not checked.
-pub(in crate::command) fn limits(verdict: &Verdict) -> Vec<Block> {
+pub(crate) fn limits(verdict: &Verdict) -> Vec<Block> {
     let (mut shown, mut general) = (Vec::new(), Vec::new());
     let mut add = |is_shown: bool, label: &str, text: String| {
         let list = if is_shown { &mut shown } else { &mut general };

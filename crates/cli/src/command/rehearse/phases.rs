@@ -2,18 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use engine::describe::nodes;
 use engine::observer::ResponseCode;
-use itertools::join;
+use itertools::{Itertools as _, join};
 use records::NodeId;
 use rehearse::diagnose::deduplicate;
 use rehearse::verdict::{
     Conclusion, Problem, ProblemKind, Status, Verdict, named_brokers, run_noun,
 };
-use rehearse::{PhaseOutcome, PhaseVerdict, Rehearsal, Rollback, RunResults, Runs};
+use rehearse::{
+    CrashPoint, PhaseOutcome, PhaseVerdict, Plan, QuorumFacts, Rehearsal, Rollback, RunResults,
+    Runs, describe_releases, level_name,
+};
 use terminal::Exit;
 use viewer::summary::{Block, Cell, Summary, Table, Tone};
 
-use super::descriptions;
 use super::issues::{COUNTS_NOTE, tone};
 use crate::verdict::junit::Case;
 
@@ -35,7 +38,7 @@ pub(super) fn title(verdict: &Verdict, index: usize) -> String {
         let (brokers, release) = (named_brokers(&ids), audit.brokers.implied_roll?);
         Some(format!("roll {brokers} to {release} (implied), then "))
     });
-    implied_roll.unwrap_or_default() + &descriptions::phase(verdict.plan, index)
+    implied_roll.unwrap_or_default() + &describe(verdict.plan, index)
 }
 
 pub(super) fn table(verdict: &Verdict, runs: &Runs) -> Table {
@@ -66,8 +69,7 @@ pub(super) fn table(verdict: &Verdict, runs: &Runs) -> Table {
         let commas = active.len().saturating_sub(2);
         let active = join(active, " or ").replacen(" or ", ", ", commas);
         let tried = rollbacks(verdict, runs, index);
-        let possible = tried.iter();
-        let possible = possible.filter(|rollback| rollback.obstacle.is_none());
+        let possible = tried.iter().filter(|rollback| rollback.obstacle.is_none());
         let rollback = match join(possible, ", ") {
             releases if releases.is_empty() && !tried.is_empty() => {
                 Cell::new(Tone::Warning, "impossible")
@@ -114,7 +116,7 @@ pub(super) fn details(verdict: &Verdict, runs: &Runs) -> Block {
 pub(super) fn lines(verdict: &Verdict, runs: &Runs, index: usize) -> Vec<String> {
     let changes = verdict.results().examples().next().and_then(|run| {
         let phases = &run.phases;
-        descriptions::quorum_changes(phases[..index].last(), phases[index].facts.as_ref()?)
+        quorum_changes(phases[..index].last(), phases[index].facts.as_ref()?)
     });
     let mut lines = Vec::from_iter(changes);
     lines.extend(reasons(verdict.results(), index));
@@ -202,7 +204,7 @@ pub(super) fn outcomes(results: &RunResults) -> Vec<Block> {
     let steps = kinds.into_iter().map(|(ending, (count, run))| {
         let example = match run.crash {
             None => format!("`--seed {} --seeds 1`", run.seed),
-            Some(point) => format!("killed {}", descriptions::crash_point(point)),
+            Some(point) => format!("killed {}", crash_point(point)),
         };
         let label = format!("{count} of {}", results.count());
         Block::step(label, format!("{ending}, such as {example}"))
@@ -232,4 +234,63 @@ pub(super) fn test_cases(verdict: &Verdict, runs: &Runs, prefix: &str) -> Vec<Ca
         }
     };
     (0..verdict.results().active.len()).map(case).collect()
+}
+
+/// Describes a phase by its step. Phase 0 is the initial start.
+pub(super) fn describe(plan: &Plan, index: usize) -> String {
+    if index > 0 {
+        return plan.steps[index - 1].to_string();
+    }
+    let releases = plan.nodes.iter();
+    let releases = releases.map(|node| (node.config.node_id(), node.release));
+    let (late_joiners, running) = (plan.joins_later(), plan.running_nodes());
+    let mut started: Vec<_> = releases.clone().map(|(id, _)| id).collect();
+    started.retain(|id| !running.contains(id) && !late_joiners.contains(id));
+    let action = match (running.is_empty(), started.is_empty()) {
+        (true, _) => "start".to_owned(),
+        (false, true) => "keep running".to_owned(),
+        (false, false) => format!("start {}", nodes(&started)),
+    };
+    let text = format!("{action} on {}", describe_releases(&releases.collect()));
+    if late_joiners.is_empty() {
+        return text;
+    }
+    format!("{text}, without {}", nodes(&late_joiners))
+}
+
+fn crash_point(point: CrashPoint) -> String {
+    match point {
+        CrashPoint::Disk { node, nth } => format!("node {node} before its disk operation {nth}"),
+        CrashPoint::Message { node, at } => {
+            format!("node {node} when a message arrives there after {at}")
+        }
+    }
+}
+
+/// Describes how the finalized features and the voters changed since the previous phase. Returns `None` if they did not.
+fn quorum_changes(previous: Option<&PhaseOutcome>, current: &QuorumFacts) -> Option<String> {
+    let previous = previous.and_then(|phase| phase.facts.as_ref());
+    if previous == Some(current) {
+        return None;
+    }
+    let version = |facts: &QuorumFacts| match facts.metadata_version {
+        Some(level) => level_name("metadata.version", level),
+        None => "unknown".to_owned(),
+    };
+    let mut parts = Vec::new();
+    let mut push_change = |name: &str, old: Option<String>, new: String| match old {
+        Some(old) if old == new => {}
+        Some(old) => parts.push(format!("{name} {old} → {new}")),
+        None => parts.push(format!("{name} {new}")),
+    };
+    push_change("metadata.version", previous.map(version), version(current));
+    let states = previous.into_iter().chain([current]);
+    let names = states.flat_map(|facts| facts.features.keys().map(String::as_str));
+    for name in std::iter::once("kraft.version").chain(names).unique() {
+        let level = |facts: &QuorumFacts| facts.level(name).to_string();
+        push_change(name, previous.map(level), level(current));
+    }
+    let voters = |facts: &QuorumFacts| join(&facts.voters, ", ");
+    push_change("voters", previous.map(voters), voters(current));
+    Some(parts.join("; "))
 }

@@ -2,20 +2,21 @@
 
 use std::path::Path;
 
+use config::ProcessRole;
 use records::NodeId;
 use rehearse::input::given::{InputNode, no_such_node};
 use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::planning::PathLine;
 use rehearse::verdict::Verdict;
-use rehearse::{RunSettings, Runs, Workers as _};
+use rehearse::{Plan, RunSettings, Runs, Workers as _};
 use releases::Release;
 use terminal::Diagnosis;
 
 use super::args::RehearseArgs;
+use super::cluster;
 use super::path_file::PathFile;
 use super::runner::Runner;
 use super::steps::{Source, Steps};
-use super::{cluster, jars};
 use crate::builds::Builds;
 
 /// Gives the text of a path file.
@@ -48,7 +49,10 @@ impl Prepared {
         warnings: &mut Vec<String>,
     ) -> Result<Self, Diagnosis> {
         let (mut args, mut lines) = with_path_files(args, text_of)?;
-        let builds = jars::builds(&mut args, &mut lines);
+        // All uses of a real Kafka build (`jars:DIR`) get the same release name.
+        let initial = args.copies.on.iter_mut().map(|entry| &mut entry.release);
+        let builds =
+            Builds::unify(initial.chain(lines.iter_mut().flat_map(PathLine::releases_mut)));
         let mut cluster = cluster::read(&args.copies, &lines, warnings)?;
         if let Some(leader) = args.leader.map(NodeId) {
             let nodes: Vec<NodeId> = cluster.sources.iter().map(InputNode::node).collect();
@@ -57,7 +61,7 @@ impl Prepared {
             }
             cluster.inputs.repeat_election();
         }
-        jars::check_roles(&builds, &cluster.inputs.plans()[0])?;
+        check_roles(&builds, &cluster.inputs.plans()[0])?;
         let initial = args.copies.on.iter().map(|entry| entry.release);
         let releases = initial.chain(lines.iter().flat_map(PathLine::releases));
         let releases = releases.map(|release| Ok(args.copies.overrides.rules_of(release)?.release));
@@ -124,4 +128,22 @@ fn with_path_files(
     }
     args.check()?;
     Ok((args, steps.lines))
+}
+
+/// Fails if real jars are used and, at any step, a node is both broker and controller.
+fn check_roles(builds: &Builds, plan: &Plan) -> Result<(), Diagnosis> {
+    let roles = [ProcessRole::Broker, ProcessRole::Controller];
+    let mut servers = plan.all_configs().map(node::NodeConfig::server);
+    match servers.find(|server| roles.iter().all(|role| server.has_role(*role))) {
+        Some(server) if !builds.is_empty() => {
+            let message = format!(
+                "node {} is a combined node, and jars can run only separate controllers",
+                server.node_id
+            );
+            Err(Diagnosis::new(message)
+                .found("process.roles=broker,controller")
+                .advice("name a modelled release"))
+        }
+        _ => Ok(()),
+    }
 }

@@ -15,13 +15,13 @@ use terminal::{Diagnosis, catch_interrupt, progress_bar};
 
 use crate::command::outcomes::{changed_rules, revertible_ids, unused_rules};
 
-pub(in crate::command) struct Runner {
+pub(crate) struct Runner {
     jobs: Jobs,
     bar: ProgressBar,
 }
 
 impl Runner {
-    pub(in crate::command) fn new(jobs: Option<u16>) -> Result<Self, Diagnosis> {
+    pub(crate) fn new(jobs: Option<u16>) -> Result<Self, Diagnosis> {
         let jobs = Jobs::new(jobs)?;
         let bar = progress_bar(0, "{bar:30} {pos} of {len} runs, {elapsed}");
         if !bar.is_hidden() {
@@ -33,7 +33,7 @@ impl Runner {
 
     /// Runs the plans, and checks that each injected change has an effect. Also returns the ids of the rules without one. `None` if
     /// Ctrl-C has left no result.
-    pub(in crate::command) fn run_all(
+    pub(crate) fn run_all(
         &self,
         inputs: &Inputs,
         settings: &RunSettings,
@@ -45,7 +45,7 @@ impl Runner {
     }
 
     /// Removes the progress bar, and returns whether Ctrl-C was pressed.
-    pub(in crate::command) fn finish(self) -> bool {
+    pub(crate) fn finish(self) -> bool {
         self.bar.finish_and_clear();
         self.jobs.interrupted()
     }

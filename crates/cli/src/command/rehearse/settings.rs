@@ -19,7 +19,7 @@ fn long_names(command: &Command) -> Vec<String> {
 }
 
 /// The names of the options that describe the nodes and the runs, which `diagnose` has too.
-pub(in crate::command) fn cluster_options() -> Vec<String> {
+pub(crate) fn cluster_options() -> Vec<String> {
     long_names(&CopiesArgs::augment_args(Command::new("diagnose")))
 }
 
@@ -101,7 +101,7 @@ fn conflict(first: &str, second: &str) -> Diagnosis {
 
 impl CopiesArgs {
     /// Adds options that were given earlier. Of two values for one option, the later one counts.
-    pub(in crate::command) fn merge(&mut self, earlier: CopiesArgs) {
+    pub(crate) fn merge(&mut self, earlier: CopiesArgs) {
         let (nodes, overrides) = (&mut self.nodes, &mut self.overrides);
         prepend(&mut nodes.config, earlier.nodes.config);
         fill(&mut nodes.image, earlier.nodes.image);
@@ -126,7 +126,7 @@ impl CopiesArgs {
     }
 
     /// Checks what only the command line and the files together can tell.
-    pub(in crate::command) fn check(&self) -> Result<(), Diagnosis> {
+    pub(crate) fn check(&self) -> Result<(), Diagnosis> {
         let nodes = &self.nodes;
         Err(if nodes.config.is_empty() && self.archives.is_empty() {
             Diagnosis::new("no node is given")

@@ -204,37 +204,24 @@ impl Steps {
                 self.push(command(&text, None)?);
             }
             "unsafe" if value.is_empty() => return self.make_downgrade_unsafe(),
-            "start" => {
+            "start" | "kill" | "reformat" => {
                 let (id, release) = match value.split_once('=') {
-                    Some((id, release)) => (id, Some(parse_release(release)?)),
-                    None => (value, None),
+                    Some((id, release)) if name == "start" => (id, Some(parse_release(release)?)),
+                    _ => (value, None),
                 };
                 let id = parse_node(id)?;
-                self.push_and_start(&format!("format {id} ignore-formatted"), id, release)?;
-            }
-            "kill" | "reformat" => {
-                let id = parse_node(value)?;
                 let first = match name {
+                    "start" => format!("format {id} ignore-formatted"),
                     "kill" => format!("crash {id}"),
                     _ => format!("format {id} again"),
                 };
-                self.push_and_start(&first, id, None)?;
+                let start = command(&format!("start {id}"), release)?;
+                self.push(command(&first, None)?);
+                self.push(start);
             }
             "start-order" => self.push(Entry::StartOrder(parse_start_order(value)?)),
             _ => self.push(command(&format!("{name} {}", parse_node(value)?), None)?),
         }
-        Ok(())
-    }
-
-    fn push_and_start(
-        &mut self,
-        first: &str,
-        id: NodeId,
-        release: Option<Release>,
-    ) -> Result<(), String> {
-        let start = command(&format!("start {id}"), release)?;
-        self.push(command(first, None)?);
-        self.push(start);
         Ok(())
     }
 
@@ -261,22 +248,17 @@ impl Steps {
     }
 
     fn make_downgrade_unsafe(&mut self) -> Result<(), String> {
-        let request = match self.last_command() {
-            Some(
-                scenario::Command::Action(Action::Client(request))
-                | scenario::Command::Timing(Timing::Admin(request)),
-            ) => Some(request),
-            _ => None,
-        };
-        match request {
-            Some(ClientAction::UpdateFeature { change, .. })
-                if *change == UpgradeType::Downgrade =>
-            {
-                *change = UpgradeType::UnsafeDowngrade;
-                Ok(())
-            }
-            _ => Err("--unsafe must follow a downgrade".to_owned()),
+        if let Some(
+            scenario::Command::Action(Action::Client(request))
+            | scenario::Command::Timing(Timing::Admin(request)),
+        ) = self.last_command()
+            && let ClientAction::UpdateFeature { change, .. } = request
+            && *change == UpgradeType::Downgrade
+        {
+            *change = UpgradeType::UnsafeDowngrade;
+            return Ok(());
         }
+        Err("--unsafe must follow a downgrade".to_owned())
     }
 
     fn last_command(&mut self) -> Option<&mut scenario::Command> {

@@ -1,14 +1,13 @@
-//! What `rehearse --verbose` shows of the first seed: the input files, each phase, and the files that changed.
+//! What `rehearse --verbose` shows of the first seed: the input files, each phase with its metadata logs, and the files that changed.
 
 use engine::describe;
+use engine::observer::LogBatches;
 use invariants::SourceKind;
 use records::NodeId;
-use rehearse::input::given::node_files::{NodeFile, files};
+use rehearse::input::given::node_files::{NodeFile, files, indexed_log, shown_batches};
 use rehearse::input::given::subject::InputNode;
 use rehearse::{ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, Rehearsal, ToolOutput};
 use viewer::summary::{Block, Summary, Tone, whole};
-
-use super::logs;
 
 pub(super) fn sections(sources: &[InputNode], run: &Rehearsal) -> Vec<Summary> {
     let mut sections = Vec::new();
@@ -27,7 +26,7 @@ pub(super) fn sections(sources: &[InputNode], run: &Rehearsal) -> Vec<Summary> {
         let nodes = phase.nodes.iter();
         let section = Summary::section(title)
             .with_all(nodes.flat_map(|(id, node)| describe_node(*id, phase, node)))
-            .with(Block::lines(logs::lines(
+            .with(Block::lines(log_lines(
                 sources,
                 run.phases[..index].last(),
                 phase,
@@ -48,7 +47,7 @@ pub(super) fn sections(sources: &[InputNode], run: &Rehearsal) -> Vec<Summary> {
 }
 
 /// What Kafka's command-line tools would print. Their columns are padded, so a space can replace a tab.
-pub(in crate::command) fn tool_outputs(outputs: &[ToolOutput]) -> impl Iterator<Item = Summary> {
+pub(crate) fn tool_outputs(outputs: &[ToolOutput]) -> impl Iterator<Item = Summary> {
     outputs.iter().map(|output| {
         let lines = output.lines.iter().map(|line| line.replace('\t', " "));
         Summary::section(output.command).with(Block::lines(lines))
@@ -116,4 +115,81 @@ fn describe_bootstrap(activation: &ActivationOutcome) -> String {
         SourceKind::Configured => "from no file: what the configuration implies",
     };
     format!("{count} {origin}")
+}
+
+/// A node's log before and after a phase (the first start, or one upgrade step).
+struct Log {
+    node: NodeId,
+    after: LogBatches,
+    before: LogBatches,
+}
+
+/// The leader's log (without a leader, the longest) from the first batch that changed in this phase, and how the others differ.
+fn log_lines(
+    sources: &[InputNode],
+    before: Option<&PhaseOutcome>,
+    phase: &PhaseOutcome,
+) -> Vec<String> {
+    let log_of = |source: &InputNode| {
+        let node = source.node();
+        let earlier = before.and_then(|before| before.nodes.get(&node));
+        let old_disk = earlier.map_or(&source.loaded.disk, |earlier| &earlier.disk);
+        Some(Log {
+            node,
+            after: indexed_log(&phase.nodes.get(&node)?.disk, source.server()),
+            before: indexed_log(old_disk, source.server()),
+        })
+    };
+    let logs: Vec<Log> = sources.iter().filter_map(log_of).collect();
+    let leader_log = logs.iter().find(|log| phase.leader == Some(log.node));
+    let Some(shown) = leader_log.or(logs.iter().max_by_key(|log| log.after.len())) else {
+        return Vec::new();
+    };
+    let mut lines = changes(shown);
+    for other in logs.iter().filter(|log| !std::ptr::eq(*log, shown)) {
+        let common_len = other.after.common_len(0, &shown.after, 0);
+        if common_len < other.after.len() {
+            lines.extend(changes(other));
+            continue;
+        }
+        let description = match other.after.last() {
+            _ if common_len == shown.after.len() => "the same".to_owned(),
+            Some(last) => format!("the same, up to offset {}", last.last_offset()),
+            None => "empty".to_owned(),
+        };
+        lines.push(format!("log of node {}: {description}", other.node));
+    }
+    lines
+}
+
+fn changes(log: &Log) -> Vec<String> {
+    let (batches, before) = (&log.after, &log.before);
+    let unchanged = batches.common_len(0, before, 0);
+    let last_common = unchanged
+        .checked_sub(1)
+        .and_then(|last| Some(batches.get(last)?.last_offset()));
+    let suffix = match last_common {
+        None if batches.is_empty() => ": empty".to_owned(),
+        None => String::new(),
+        Some(offset) if unchanged == batches.len() => format!(": as before, up to offset {offset}"),
+        Some(offset) => format!(": as before up to offset {offset}, then"),
+    };
+    let mut lines = vec![format!("log of node {}{suffix}", log.node)];
+    if let (Some(first), Some(last)) = (before.get(unchanged), before.last()) {
+        let (from, to, epoch) = (first.base_offset(), last.last_offset(), last.leader_epoch());
+        lines.push(format!(
+            "  offsets {from} to {to} of epoch {epoch} are gone"
+        ));
+    }
+    let shown = shown_batches(batches, unchanged);
+    let omitted = batches.len() - unchanged - shown.len();
+    lines.extend((omitted > 0).then(|| format!("  earlier batches not shown: {omitted}")));
+    for batch in shown {
+        let mut epoch = format!("epoch {}", batch.leader_epoch());
+        for line in describe::batch_lines(batch) {
+            lines.push(format!("  {:>6}  {epoch:<9}  {}", line.offset, line.text));
+            epoch.clear();
+        }
+    }
+    lines
 }

@@ -15,7 +15,7 @@ use super::super::settings::{SettingParser, resolve_files};
 use super::super::steps::{self, Steps, is_step, step_names};
 
 /// The most commands of a file. Those in a `repeat` count once for each repetition.
-pub(super) const MAX_COMMANDS: usize = 1_000;
+const MAX_COMMANDS: usize = 1_000;
 
 /// The content of a path file.
 #[derive(Debug, Default)]
@@ -118,7 +118,7 @@ impl Reader<'_> {
         Ok(true)
     }
 
-    pub(super) fn begin_repeat(&mut self, value: &str) -> Result<(), Diagnosis> {
+    fn begin_repeat(&mut self, value: &str) -> Result<(), Diagnosis> {
         let scenario = scenario::parse(&format!("repeat {value}\nend")).map_err(of_problem)?;
         for statement in scenario.statements() {
             if let Command::Timing(Timing::Repeat(count, _)) = statement.command.value {
@@ -129,7 +129,7 @@ impl Reader<'_> {
         Ok(())
     }
 
-    pub(super) fn end_repeat(&mut self) -> Result<(), Diagnosis> {
+    fn end_repeat(&mut self) -> Result<(), Diagnosis> {
         let repeat = self.repeats.pop();
         let (count, first, _) =
             repeat.ok_or_else(|| Diagnosis::new("this `end` has no `repeat`"))?;
@@ -175,7 +175,7 @@ impl Reader<'_> {
 }
 
 /// The commands that a valid option stands for, in quotes. `None` if it is no such option, or if no command says the same.
-pub(super) fn as_commands(name: &str, value: &str) -> Option<String> {
+fn as_commands(name: &str, value: &str) -> Option<String> {
     let mut steps = is_step(name).then_some(Steps::default())?;
     for word in value.split_whitespace() {
         steps.push_option(name, word).ok()?;
@@ -188,12 +188,12 @@ pub(super) fn as_commands(name: &str, value: &str) -> Option<String> {
     (!commands.is_empty()).then(|| join(commands, ", then "))
 }
 
-pub(super) fn jars_error() -> Diagnosis {
+fn jars_error() -> Diagnosis {
     Diagnosis::new("a file cannot name jars, because it must not choose code to execute")
         .advice("give this step on the command line, as in --roll jars:DIR")
 }
 
-pub(super) fn too_many_commands() -> Diagnosis {
+fn too_many_commands() -> Diagnosis {
     Diagnosis::new(format!("a path has at most {MAX_COMMANDS} commands"))
         .advice("repeat less, or make two files")
 }
