@@ -44,9 +44,10 @@ pub(crate) fn find(plan: &Plan) -> Vec<HostAndPort> {
         return aliases;
     }
     for node in &plan.nodes {
-        let stored = NodeFacts::of_planned(node).voters;
-        let voters = stored.iter().flat_map(|(_, voters)| voters);
-        let absent = voters.filter(|voter| plan.node(NodeId(voter.voter_id)).is_none());
+        let facts = NodeFacts::of_planned(node);
+        let absent = facts
+            .stored_voters()
+            .filter(|voter| plan.node(NodeId(voter.voter_id)).is_none());
         for endpoint in absent.flat_map(|voter| &voter.endpoints) {
             aliases.retain(|alias| alias.host != endpoint.host);
         }

@@ -15,7 +15,7 @@ use world::Machine;
 
 use crate::facts::{QuorumFacts, broker_ids, machines_with, partition_in, serving_brokers};
 use crate::messages::electable;
-use crate::stranded::{Outlooks, StrandedMonitor};
+use crate::stranded::{Outlooks, outlooks};
 
 const MAX_LISTED: usize = 5;
 
@@ -118,7 +118,7 @@ pub(crate) struct BrokerMonitor {
     during: UnavailablePartitions,
     warnings: BTreeSet<(NodeId, String)>,
     pub(crate) implied_roll: Option<(Release, BTreeSet<OldBroker>)>,
-    pub(crate) stranded: StrandedMonitor,
+    pub(crate) offline_with_isr: BTreeSet<String>,
 }
 
 impl BrokerMonitor {
@@ -177,7 +177,7 @@ impl BrokerMonitor {
                 .is_some_and(|node| !node.image().topics().is_empty()),
             stranded: run
                 .active_process()
-                .map_or_default(|leader| self.stranded.end_phase(run, leader)),
+                .map_or_default(|leader| outlooks(run, leader, &mut self.offline_with_isr)),
         };
         (outcome, old_brokers.unwrap_or_default())
     }

@@ -15,7 +15,7 @@ use world::Machine;
 use crate::command_step::halted_by;
 use crate::expectations::FailedLine;
 use crate::facts::quorum_needs;
-use crate::plan::{CommandStep, NodeChanges, RollOrder, StartOrder};
+use crate::plan::{CommandStep, NodeChanges, RollOrder};
 use crate::plan_runner::PlanRunner;
 use crate::stored::has_files;
 
@@ -44,7 +44,7 @@ impl PlanRunner<'_> {
                 *nodes = Nodes::from_ids(ids.clone());
             }
             if let Err(why) = self.execute_command(&pinned, step) {
-                self.expectations.fail(FailedLine::new(command, why));
+                self.expectations.failed.push(FailedLine::new(command, why));
                 return;
             }
         }
@@ -106,7 +106,7 @@ impl PlanRunner<'_> {
                 for id in &ids {
                     self.stop(&[*id]);
                 }
-                self.start(&ids, &StartOrder::default());
+                self.start(&ids);
             }
             _ => unreachable!("a path does not take `{timing}`"),
         }
@@ -142,7 +142,7 @@ impl PlanRunner<'_> {
                     self.apply_changes(*id, changes);
                     self.stopped.remove(id);
                 }
-                self.start(&ids, &StartOrder::default());
+                self.start(&ids);
             }
             ProcessAction::Stop(nodes, _) => {
                 for id in self.running(nodes)? {
@@ -153,15 +153,14 @@ impl PlanRunner<'_> {
                 let ids = self.running(nodes)?;
                 self.crash(action.clone(), &ids);
             }
-            ProcessAction::Pause(nodes, Some(time))
-            | ProcessAction::PauseThread(nodes, _, time) => {
-                self.running(nodes)?;
-                self.perform_now(action.clone().into())?;
-                self.run_until(*time, |_| false);
-            }
             _ => {
                 self.running(action.clone().nodes_mut())?;
                 self.perform_now(action.clone().into())?;
+                if let ProcessAction::Pause(_, Some(time))
+                | ProcessAction::PauseThread(_, _, time) = action
+                {
+                    self.run_until(*time, |_| false);
+                }
             }
         }
         Ok(())

@@ -2,22 +2,26 @@
 
 use std::fmt;
 
+use itertools::Itertools as _;
 use quorum_controller::request::Execution;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{ClientAction, DiskAction, NodeSelector, Nodes, ProcessAction, UpgradeType};
 use scenario::verbs::time::Timing;
-use scenario::{Action, Command, ExpectedOutcome, feature_level, without_secrets};
+use scenario::{Action, Command, ExpectedOutcome, Spanned, feature_level, without_secrets};
 
 use crate::plan::{CommandStep, Step};
 
 /// The nodes that are named by their ids.
 pub(crate) fn named_ids(nodes: &Nodes) -> Vec<NodeId> {
-    let ids = nodes.0.iter().filter_map(|node| match node.value {
+    nodes.0.iter().filter_map(named_id).collect()
+}
+
+pub(crate) fn named_id(node: &Spanned<NodeSelector>) -> Option<NodeId> {
+    match node.value {
         NodeSelector::Number(id) => Some(id),
         _ => None,
-    });
-    ids.collect()
+    }
 }
 
 /// The nodes that a command leaves down.
@@ -37,13 +41,6 @@ pub(crate) fn halted_by(command: &Command) -> Option<&Nodes> {
 }
 
 impl CommandStep {
-    pub(crate) fn new(command: Command) -> Self {
-        CommandStep {
-            commands: vec![command],
-            ..CommandStep::default()
-        }
-    }
-
     /// The nodes that it takes down, as far as it names their ids.
     pub(crate) fn halted(&self) -> Vec<NodeId> {
         let groups = self.commands.iter().filter_map(halted_by);
@@ -74,10 +71,10 @@ impl From<CommandStep> for Step {
 
 impl fmt::Display for CommandStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let lines = self.commands.iter();
-        let lines: Vec<String> = lines
-            .map(|line| without_secrets(&line.to_string()))
-            .collect();
+        let mut lines = self
+            .commands
+            .iter()
+            .map(|line| without_secrets(&line.to_string()));
         write!(f, "{}{}", self.outcome.prefix(), lines.join(", then "))
     }
 }

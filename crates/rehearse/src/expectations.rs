@@ -30,14 +30,11 @@ struct Never {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Expectations {
     nevers: Vec<Never>,
-    failed: Vec<FailedLine>,
+    /// The lines that have failed in this phase.
+    pub(crate) failed: Vec<FailedLine>,
 }
 
 impl Expectations {
-    pub(crate) fn fail(&mut self, line: FailedLine) {
-        self.failed.push(line);
-    }
-
     pub(crate) fn forbid(&mut self, command: &Command, condition: &Condition) {
         self.nevers.push(Never {
             command: command.clone(),
@@ -69,10 +66,5 @@ impl Expectations {
             let why = "its condition could never be evaluated".to_owned();
             self.failed.push(FailedLine::new(&never.command, why));
         }
-    }
-
-    /// The lines that have failed since the last call.
-    pub(crate) fn take_failed(&mut self) -> Vec<FailedLine> {
-        std::mem::take(&mut self.failed)
     }
 }

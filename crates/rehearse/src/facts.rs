@@ -28,6 +28,15 @@ pub(crate) fn has_running_leader(world: &World, node: NodeView<'_>) -> bool {
     leader.is_some_and(|leader| leader.role() == Role::Leader)
 }
 
+pub(crate) fn processes(world: &World) -> impl Iterator<Item = NodeView<'_>> {
+    world.machines().filter_map(Machine::process)
+}
+
+/// Whether any running node has a leader that runs.
+pub(crate) fn has_leader(world: &World) -> bool {
+    processes(world).any(|node| has_running_leader(world, node))
+}
+
 pub(crate) fn replica_key(node: NodeView<'_>) -> ReplicaKey {
     ReplicaKey::new(node.id(), node.directory_id())
 }

@@ -9,7 +9,7 @@ use records::NodeId;
 use scenario::action::ProcessAction;
 use scenario::{Action, Condition};
 
-use crate::plan::{NodeChanges, StartOrder};
+use crate::plan::NodeChanges;
 use crate::plan_runner::PlanRunner;
 
 /// One operation of a plan, as the host of an operator.
@@ -71,7 +71,7 @@ impl Host for StepHost<'_, '_> {
             // The director starts the nodes, so that it also restarts them after a crash.
             Action::Process(ProcessAction::Start(nodes, None)) => {
                 let ids = self.run().select_all(&nodes);
-                self.runner.start(&ids, &StartOrder::default());
+                self.runner.start(&ids);
             }
             // Let the request be sent, because the condition that all requests are answered holds until then.
             Action::Client(request) => self.runner.act_now(request),

@@ -6,9 +6,10 @@ use std::collections::BTreeSet;
 use node::NodeView;
 use records::NodeId;
 use records::feature::Capability;
+use releases::KafkaCommand;
 
 use crate::facts::{
-    has_capability, is_registered_controller, is_supported, max_level, requested_levels,
+    has_capability, is_registered_controller, is_supported, level_name, max_level, requested_levels,
 };
 use crate::plan::Step;
 use crate::plan_runner::PlanRunner;
@@ -18,16 +19,16 @@ use crate::plan_runner::PlanRunner;
 #[non_exhaustive]
 pub struct LeftoverRegistration {
     pub id: NodeId,
-    pub(crate) owner: NodeKind,
+    owner: NodeKind,
     /// Whether a step has stopped the node. If `false`, the input has no node with this id and role.
-    pub(crate) is_stopped: bool,
+    is_stopped: bool,
     /// The feature whose upgrade this registration blocks, and the highest level that it supports; `None` if it blocks none.
     pub(crate) blocks: Option<(String, i16)>,
 }
 
 /// The kind of node that registered, which determines the remedy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NodeKind {
+enum NodeKind {
     Voter,
     /// A controller outside the voter set.
     Controller {
@@ -41,6 +42,89 @@ impl LeftoverRegistration {
     /// Whether the node is a voter that is missing from the input but presumably still running.
     pub(crate) fn is_absent_voter(&self) -> bool {
         self.owner == NodeKind::Voter && !self.is_stopped
+    }
+
+    fn name(&self) -> String {
+        match self.owner {
+            NodeKind::Voter => format!("voter {}", self.id),
+            NodeKind::Controller { .. } => format!("controller {}", self.id),
+            NodeKind::Broker => format!("broker {}", self.id),
+        }
+    }
+
+    pub(crate) fn headline(&self, step: usize) -> String {
+        let name = self.name();
+        match (self.owner, &self.blocks) {
+            _ if self.is_absent_voter() => {
+                format!("step {step} cannot be rehearsed without {name}")
+            }
+            (NodeKind::Voter, None) => format!("{name} stays stopped"),
+            (NodeKind::Voter, Some(_)) => {
+                format!("the request is refused: the stopped {name} blocks step {step}")
+            }
+            (_, Some(_)) => format!(
+                "the request is refused: the leftover registration of {name} blocks step {step}"
+            ),
+            (_, None) => format!("a leftover registration of {name} can block upgrades"),
+        }
+    }
+
+    pub(crate) fn explanation(&self) -> String {
+        let state = match (self.owner, self.is_stopped) {
+            (NodeKind::Controller { .. }, true) => "is stopped and not a voter",
+            (NodeKind::Controller { .. }, false) => "is neither a voter nor a given controller",
+            (_, true) => "is stopped",
+            (NodeKind::Voter, false) => "is not given, so no step has upgraded it",
+            (NodeKind::Broker, false) => "is not a given broker, and seems to be out of use",
+        };
+        let effect = match &self.blocks {
+            Some((feature, level)) => format!("it is still registered with {feature} up to {}", level_name(feature, *level)),
+            None => "while it is registered, Kafka refuses every feature level that its last release lacks".to_owned(),
+        };
+        format!("{} {state}; {effect}", self.name())
+    }
+
+    pub(crate) fn remedy(&self) -> String {
+        let (id, name) = (self.id, self.name());
+        let command = |form: KafkaCommand| form.with(&[("ID", &id.to_string())]);
+        let unregister = format!(
+            "unregister it (`{}`)",
+            command(KafkaCommand::UnregisterController)
+        );
+        let removal = match self.owner {
+            NodeKind::Voter if self.is_stopped => {
+                return format!(
+                    "start {name} on the release of the others; to retire it, also remove it from the voters"
+                );
+            }
+            NodeKind::Voter => return format!("give {name} with -c, and rehearse again"),
+            NodeKind::Broker => format!(
+                "reassign any replicas, and unregister it (`{}`)",
+                command(KafkaCommand::UnregisterBroker)
+            ),
+            NodeKind::Controller {
+                can_unregister: true,
+                ..
+            } => unregister,
+            NodeKind::Controller {
+                is_quorum_static, ..
+            } => {
+                // The remedy starts an observer that replaces the stale registration, which works only in a dynamic quorum.
+                let prerequisite = if is_quorum_static {
+                    "raise kraft.version to 1, which needs 4.1 and cannot be undone; then "
+                } else {
+                    ""
+                };
+                format!(
+                    "{prerequisite}(1) start a controller with node.id={id} on the new release, formatted with --no-initial-controllers; (2) raise the level; (3) stop that controller; (4) from metadata.version 4.4-IV2 on, {unregister}"
+                )
+            }
+        };
+        if self.is_stopped {
+            format!("to retire {name}: {removal}")
+        } else {
+            format!("if {name} still exists, give it with -c; if it is gone: {removal}")
+        }
     }
 }
 

@@ -7,12 +7,10 @@
 
 mod aliases;
 mod broker_outcome;
-mod broker_roll;
 mod command_runner;
 mod command_step;
 mod config_override;
 mod configs;
-mod crash;
 pub mod diagnose;
 mod durability;
 mod edits;
@@ -51,7 +49,6 @@ mod trial;
 pub mod verdict;
 
 pub use broker_outcome::{Availability, BrokerOutcome, OldBroker, PartitionList};
-pub use crash::crash_points;
 pub use facts::{QuorumFacts, level_name, supported_range};
 pub use inventory::{
     Audit, DamageKind, Entity, FileDamage, Inventory, Skew, catch_up, entity_list,
@@ -70,6 +67,6 @@ pub use plan::{
 pub use raft_log::SegmentOffsets;
 pub use run::{first_leader, rehearse, rehearse_against, rehearse_in};
 pub use run_results::{RunGroup, RunKey, RunResults};
-pub use runs::{DEFAULT_SEEDS, MAX_SEEDS, RunSettings, Runs, Workers};
+pub use runs::{DEFAULT_SEEDS, MAX_SEEDS, RunSettings, Runs, Workers, crash_points};
 pub use text::describe_releases;
 pub use tools::ToolOutput;

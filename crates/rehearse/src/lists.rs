@@ -13,6 +13,18 @@ pub(crate) fn distinct<T: PartialEq>(items: impl IntoIterator<Item = T>) -> Vec<
     distinct
 }
 
+/// The first item that `is_same` as `new`. If there is none, `new` is appended.
+pub(crate) fn find_or_push<T>(
+    items: &mut Vec<T>,
+    new: T,
+    is_same: impl Fn(&T, &T) -> bool,
+) -> &mut T {
+    match items.iter().position(|item| is_same(item, &new)) {
+        Some(index) => &mut items[index],
+        None => items.push_mut(new),
+    }
+}
+
 /// The values of each key.
 pub(crate) fn grouped<K: Ord, V, C: Default + Extend<V>>(
     pairs: impl IntoIterator<Item = (K, V)>,

@@ -1,12 +1,19 @@
-//! The steps that add, replace and retire nodes.
+//! The steps that add, replace and retire nodes, and the rolls of brokers. A broker that is not given is simulated from its registration.
 
+use std::collections::BTreeSet;
+
+use determinism::Time;
+use engine::run::Run;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{
     ClientAction, DiskAction, Format, FormatVoters, MetadataRequest, ReformatPolicy,
 };
+use world::STOP_TIMEOUT;
 
-use crate::plan::StartOrder;
+use crate::broker_outcome::OldBroker;
+use crate::facts::{is_supported, max_level, underlying_feature};
+use crate::plan::{NodeChanges, RollOrder, Step};
 use crate::plan_runner::PlanRunner;
 use crate::stored::has_files;
 
@@ -29,14 +36,14 @@ impl PlanRunner<'_> {
         }
         self.stopped.remove(&id);
         self.cluster.director.set_next_release(id, release);
-        self.start(&[id], &StartOrder::default());
+        self.start(&[id]);
     }
 
     pub(super) fn reformat(&mut self, id: NodeId) {
         let format = self.format(id, self.cluster.machine(id).rules().release);
         self.operate(self.pacing(), |operator| operator.reformat(id, format));
         self.stopped.remove(&id);
-        self.start(&[id], &StartOrder::default());
+        self.start(&[id]);
     }
 
     /// The option with which a node is formatted to join a quorum.
@@ -61,5 +68,105 @@ impl PlanRunner<'_> {
         }
         let request = MetadataRequest::UnregisterBroker(id);
         self.send(&ClientAction::Metadata(request));
+    }
+
+    /// The broker-only nodes that no step has stopped. Combined nodes are left out, because they are rolled as controllers.
+    pub(super) fn broker_only_nodes(&self) -> Vec<NodeId> {
+        let mut all = BTreeSet::from_iter(self.cluster.ids());
+        all.retain(|id| !self.is_controller(*id));
+        all.extend(self.run().registered_brokers().keys());
+        all.extend(
+            self.fenced_brokers
+                .iter()
+                .filter(|id| self.is_registered(**id)),
+        );
+        all.difference(&self.stopped).copied().collect()
+    }
+
+    fn is_registered(&self, id: NodeId) -> bool {
+        let active = self.run().active_process();
+        active.is_some_and(|node| node.image().cluster().broker(id).is_some())
+    }
+
+    /// Restarts the brokers one by one, and stops at the first that stays fenced.
+    pub(super) fn roll_brokers(
+        &mut self,
+        ids: &[NodeId],
+        release: Release,
+        own: Option<&NodeChanges>,
+    ) {
+        // An operator who rolls a broker has it running, whatever the copied metadata says.
+        let returning: Vec<NodeId> = self
+            .fenced_brokers
+            .extract_if(.., |id| ids.contains(id))
+            .collect();
+        if !returning.is_empty() {
+            self.start_registered_brokers(returning);
+            self.settle();
+        }
+        let mut changes = NodeChanges::for_release(ids, release);
+        changes.configs = own.map_or_default(|own| own.configs.clone());
+        self.roll(&changes, &RollOrder::Given(ids.to_vec()));
+    }
+
+    pub(super) fn start_registered_brokers(&mut self, ids: Vec<NodeId>) {
+        for id in ids {
+            self.cluster.act(ClientAction::StartBroker(id, None));
+        }
+        self.cluster.run_for(Time::ZERO);
+    }
+
+    /// Restarts a broker that is known only from its registration. Returns `false` if it did not stop in time.
+    pub(super) fn restart_registered_broker(
+        &mut self,
+        id: NodeId,
+        release: Option<Release>,
+    ) -> bool {
+        let has_stopped = self.stop_registered_broker(id);
+        if has_stopped {
+            self.act_now(ClientAction::StartBroker(id, release));
+        }
+        has_stopped
+    }
+
+    /// Stops a broker that is known only from its registration. Returns `false` if it did not stop in time.
+    fn stop_registered_broker(&mut self, id: NodeId) -> bool {
+        let is_down = |run: &Run| !run.registered_brokers()[&id].is_up();
+        self.cluster.act(ClientAction::StopBroker(id));
+        if !self.run_until(STOP_TIMEOUT, is_down) {
+            return false;
+        }
+        self.record_outage(&[id]);
+        true
+    }
+
+    /// Upgrades the brokers that are not given, and lack the level that the step requests, to the active controller's release. The user
+    /// may have left them out of the path as well. Does nothing if the plan has its own broker roll, or if no active controller supports
+    /// the level. Returns whether the plan can continue.
+    pub(super) fn roll_absent_brokers(&mut self, step: &Step) -> bool {
+        let Some(&(feature, level, _)) = step.feature_updates().first() else {
+            return true;
+        };
+        let Some(active) = self.run().active_process() else {
+            return true;
+        };
+        let (feature, mut steps) = (underlying_feature(feature), self.plan.steps.iter());
+        if !step.needs_success()
+            || steps.any(|step| step.broker_release().is_some())
+            || !is_supported(feature, level, active.rules())
+        {
+            return true;
+        }
+        let mut absent = self.broker_only_nodes();
+        absent.retain(|id| self.machine(*id).is_none());
+        let old = absent.into_iter().filter_map(|id| {
+            let max_level = max_level(active.image().cluster().broker(id)?, feature);
+            (max_level < level).then_some(OldBroker { max_level, id })
+        });
+        let (old, release): (Vec<OldBroker>, _) = (old.collect(), active.rules().release);
+        let ids: Vec<NodeId> = old.iter().map(|broker| broker.id).collect();
+        self.brokers.implied_roll = (!old.is_empty()).then(|| (release, old.into_iter().collect()));
+        self.roll_brokers(&ids, release, None);
+        self.stopped_after.is_none()
     }
 }

@@ -269,6 +269,16 @@ impl Plan {
         self.nodes.iter().map(PlannedNode::server)
     }
 
+    /// The nodes that begin with the controller role.
+    pub(crate) fn controllers(&self) -> impl Iterator<Item = &PlannedNode> {
+        self.nodes.iter().filter(|node| node.is_controller())
+    }
+
+    /// The nodes that begin with the broker role.
+    pub(crate) fn brokers(&self) -> impl Iterator<Item = &PlannedNode> {
+        self.nodes.iter().filter(|node| node.is_broker())
+    }
+
     pub(crate) fn node(&self, id: NodeId) -> Option<&PlannedNode> {
         self.nodes.iter().find(|node| node.id() == id)
     }
@@ -336,6 +346,13 @@ impl Plan {
     /// Whether a node of the plan begins with the controller role.
     pub(crate) fn has_controller(&self, id: NodeId) -> bool {
         self.node(id).is_some_and(PlannedNode::is_controller)
+    }
+
+    pub(crate) fn with_seed(&self, seed: u64) -> Plan {
+        Plan {
+            seed,
+            ..self.clone()
+        }
     }
 
     /// The step of a phase; `None` for the first start.

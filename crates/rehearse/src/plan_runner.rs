@@ -168,11 +168,11 @@ impl<'a> PlanRunner<'a> {
         self.apply_disk_edits();
         let (ids, late) = (self.nodes_to_start(), self.plan.late_nodes());
         let (last, first): (Vec<_>, Vec<_>) = ids.into_iter().partition(|id| late.contains(id));
-        self.start(&first, &self.plan.order);
+        self.start_in_order(&first, &self.plan.order);
         if !last.is_empty() {
             self.settle();
             if self.run().active().is_some() {
-                self.start(&last, &StartOrder::default());
+                self.start(&last);
             }
         }
     }
@@ -203,7 +203,7 @@ impl<'a> PlanRunner<'a> {
     /// Starts the nodes, and waits until a controller is active.
     pub(super) fn run_until_active(&mut self) {
         let ids = self.nodes_to_start();
-        self.start(&ids, &self.plan.order);
+        self.start_in_order(&ids, &self.plan.order);
         let has_leader = |run: &Run| !run.observer().activations().is_empty();
         self.run_until(self.plan.wait_limit(), has_leader);
     }
@@ -217,7 +217,7 @@ impl<'a> PlanRunner<'a> {
                 for id in &all {
                     self.apply_changes(*id, changes);
                 }
-                self.start(&all, order);
+                self.start_in_order(&all, order);
             }
             Step::Roll(changes, order) => self.roll(changes, order),
             _ if let Some(release) = step.broker_release() => {
@@ -273,7 +273,11 @@ impl<'a> PlanRunner<'a> {
     }
 
     /// Starts the nodes among `ids` that are down, except those that the plan keeps stopped. Returns when their ports are open.
-    pub(super) fn start(&mut self, ids: &[NodeId], order: &StartOrder) {
+    pub(super) fn start(&mut self, ids: &[NodeId]) {
+        self.start_in_order(ids, &StartOrder::Random);
+    }
+
+    pub(super) fn start_in_order(&mut self, ids: &[NodeId], order: &StartOrder) {
         let now = self.run().now();
         let down = ids.iter().copied().filter(|id| !self.run().is_up(*id));
         let down: Vec<NodeId> = down.filter(|id| !self.stopped.contains(id)).collect();
@@ -372,7 +376,7 @@ impl<'a> PlanRunner<'a> {
         let has_leader = |run: &Run| !run.is_up(id) && run.active().is_some();
         self.run_until(self.plan.wait_limit(), has_leader);
         self.record_outage(&[id]);
-        self.start(&[id], &StartOrder::default());
+        self.start(&[id]);
     }
 
     pub(super) fn begin_fault(&mut self, fault: &PhaseFault) {

@@ -55,7 +55,7 @@ pub(super) fn rollbacks<'a>(
             present.is_some_and(|present| present.server().lines != config.server().lines)
         });
         let obstacle =
-            |configs| rollback_obstacle(clone_cluster(), (release, configs), auditor.clone());
+            |configs| rollback_obstacle(clone_cluster(), release, configs, auditor.clone());
         let has_changed = !changed.is_empty();
         let (obstacle, restores_configs) = match facts.unsupported_by(&run.spec().rules(release)) {
             Some(level) => (Some(level), false),
@@ -77,7 +77,8 @@ pub(super) fn rollbacks<'a>(
 /// Why a restart of all nodes on `release` fails, or `None` if it succeeds and loses nothing.
 fn rollback_obstacle(
     mut runner: PlanRunner<'_>,
-    (release, configs): (Release, Configs),
+    release: Release,
+    configs: Configs,
     mut auditor: Auditor<'_>,
 ) -> Option<String> {
     let before = runner.logs();

@@ -1,5 +1,7 @@
 //! Runs a plan and records the outcome of each phase.
 
+use std::mem::take;
+
 use determinism::Time;
 use engine::observer;
 use engine::observer::{EventData, JournalEvent};
@@ -44,16 +46,7 @@ pub fn rehearse_in(cluster: Cluster, plan: &Plan) -> Rehearsal {
 /// A callback that runs instead of the plan's edits, first start and steps. It returns whether it completed.
 type Operator<'a> = &'a dyn Fn(&mut PlanRunner<'_>) -> bool;
 
-pub(crate) fn rehearse_with_operator(
-    plan: &Plan,
-    inventory: &Inventory,
-    placement: Placement,
-    operator: Operator<'_>,
-) -> Rehearsal {
-    run_phases(PlanRunner::new(plan), inventory, placement, Some(operator))
-}
-
-fn run_phases(
+pub(crate) fn run_phases(
     mut runner: PlanRunner<'_>,
     inventory: &Inventory,
     placement: Placement,
@@ -62,7 +55,7 @@ fn run_phases(
     let plan = runner.plan;
     let mut auditor = Auditor::new(inventory, plan);
     runner.replication = Replication::new(inventory.partitions.clone(), placement);
-    runner.brokers.stranded.offline_with_isr = inventory.partitions.offline_with_isr();
+    runner.brokers.offline_with_isr = inventory.partitions.offline_with_isr();
     runner.fenced_brokers = inventory.fenced_absent_brokers();
     let observer = runner.cluster.run.observer_mut();
     observer.check_images_from(inventory.first_checked_image);
@@ -189,16 +182,16 @@ fn run_phase(
     }
     outcome.audit = Audit {
         brokers,
-        no_quorum_without: std::mem::take(&mut runner.no_quorum_without),
+        no_quorum_without: take(&mut runner.no_quorum_without),
         old_brokers,
         stopped: runner.stopped.clone(),
         missing_effect: runner.missing_effect(phase),
-        has_late_voter: std::mem::take(&mut runner.has_late_voter)
+        has_late_voter: take(&mut runner.has_late_voter)
             && step.is_some_and(|step| step.new_configs().next().is_some()),
         harmful_start: runner.harmful_start(),
         unregistered_former_voters: runner.unregistered_former_voters(),
         leftovers: runner.leftovers(step),
-        failed_lines: runner.expectations.take_failed(),
+        failed_lines: take(&mut runner.expectations.failed),
         is_under_fault: !is_last && runner.is_under_fault(),
         weaker_durability: auditor.weaker_durability(runner.run(), phase),
         messages: runner.replication.compare(&runner.cluster.run),

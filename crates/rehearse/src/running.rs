@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-use determinism::Time;
 use disk::{Disk as _, path};
 use engine::describe::nodes;
 use engine::run::Run;
@@ -12,7 +11,6 @@ use records::NodeId;
 
 use crate::plan::{Plan, PlannedNode, StartOrder};
 use crate::plan_runner::PlanRunner;
-use crate::quiet::time_to_register;
 
 impl PlannedNode {
     pub(crate) fn running_state(&self) -> Option<RunningState> {
@@ -70,7 +68,7 @@ impl PlanRunner<'_> {
         if running.is_empty() {
             return running;
         }
-        self.start(&running, &StartOrder::Given(Vec::new()));
+        self.start_in_order(&running, &StartOrder::Given(Vec::new()));
         stopped.retain(|id| !running.contains(id));
         let has_leader = |run: &Run| run.active().is_some();
         if !stopped.is_empty() && self.run_until(self.plan.wait_limit(), has_leader) {
@@ -82,10 +80,15 @@ impl PlanRunner<'_> {
                     brokers.all(|broker| broker.fenced)
                 })
             };
-            let limit = time_to_register(self.run()).unwrap_or(Time::ZERO);
-            self.run_until(limit, are_fenced);
+            self.run_until(self.fencing_time(), are_fenced);
         }
         running
+    }
+
+    pub(super) fn harmful_start(&mut self) -> Option<HarmfulStart> {
+        let (started, mut exited) = self.started_beside.take()?;
+        exited.retain(|id| !self.run().is_up(*id));
+        (!started.is_empty() && !exited.is_empty()).then_some(HarmfulStart { started, exited })
     }
 }
 
@@ -104,13 +107,5 @@ impl fmt::Display for HarmfulStart {
             f,
             "do not start {started}: the running {exited} can then crash"
         )
-    }
-}
-
-impl PlanRunner<'_> {
-    pub(super) fn harmful_start(&mut self) -> Option<HarmfulStart> {
-        let (started, mut exited) = self.started_beside.take()?;
-        exited.retain(|id| !self.run().is_up(*id));
-        (!started.is_empty() && !exited.is_empty()).then_some(HarmfulStart { started, exited })
     }
 }

@@ -1,13 +1,15 @@
 //! Chooses the seeds or crash points of a rehearsal, runs its plans with them, and gives the verdicts.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use engine::describe::counted;
 use records::NodeId;
+use world::{TraceEvent, TraceOptions};
 
-use crate::crash::crash_points;
 use crate::outcome::Rehearsal;
-use crate::plan::{Plan, RollbackCheck};
+use crate::plan::{CrashPoint, Plan, RollbackCheck};
+use crate::plan_runner::PlanRunner;
 use crate::run::{first_leader, rehearse_against};
 use crate::run_results::{RunGroup, RunKey, RunResults};
 use crate::verdict::{Inputs, Problem, ProblemKind, Requirement, Verdict};
@@ -245,13 +247,8 @@ fn select_seeds(plan: &Plan, settings: &RunSettings, workers: &impl Workers) -> 
     if settings.leader.is_none() || plan.nodes.len() == 1 {
         return first_seeds(plan, count);
     }
-    let key_if_elected = |key: RunKey| {
-        let plan = Plan {
-            seed: key.seed,
-            ..plan.clone()
-        };
-        (first_leader(&plan) == settings.leader).then_some(key)
-    };
+    let key_if_elected =
+        |key: RunKey| (first_leader(&plan.with_seed(key.seed)) == settings.leader).then_some(key);
     let candidates = first_seeds(plan, count + EXTRA_ELECTION_SEEDS);
     let chunks = candidates.chunks(workers.count());
     let elected = chunks.flat_map(|keys| workers.map(keys, key_if_elected));
@@ -266,4 +263,35 @@ fn select_seeds(plan: &Plan, settings: &RunSettings, workers: &impl Workers) -> 
 fn first_seeds(plan: &Plan, count: u64) -> Vec<RunKey> {
     let seeds = (0..count).map(|at| plan.seed.wrapping_add(at));
     seeds.map(|seed| RunKey { seed, crash: None }).collect()
+}
+
+/// Returns a crash point for every disk operation of a plan, and for every message arrival before the cluster has settled in each phase.
+pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
+    let mut runner = PlanRunner::new(plan);
+    runner.cluster.run.record_trace(TraceOptions {
+        messages: true,
+        ..TraceOptions::default()
+    });
+    let mut busy_periods = Vec::new();
+    for phase in 0..=plan.steps.len() {
+        let start = runner.run().now();
+        runner.run_phase(plan.step_of(phase), plan.steps.get(phase));
+        busy_periods.push(start..=runner.quiet_since);
+    }
+    let run = runner.run();
+    let disk_points = run.world().machines().flat_map(|machine| {
+        let (node, count) = (machine.id(), machine.disk().operations());
+        let count = u32::try_from(count).unwrap_or(u32::MAX);
+        (1..=count).map(move |nth| CrashPoint::Disk { node, nth })
+    });
+    let journal = run.observer().journal().iter();
+    let arrivals: BTreeSet<CrashPoint> = journal
+        .filter(|entry| matches!(entry.what.as_trace(), Some(TraceEvent::Arrived { .. })))
+        .filter(|entry| busy_periods.iter().any(|span| span.contains(&entry.at)))
+        .filter_map(|entry| {
+            let (node, at) = (entry.node?, entry.at);
+            Some(CrashPoint::Message { node, at })
+        })
+        .collect();
+    disk_points.chain(arrivals).collect()
 }

@@ -4,7 +4,6 @@ use determinism::Time;
 use engine::run::Run;
 use node::NodeView;
 use records::NodeId;
-use scenario::action::ClientAction;
 use scenario::condition::Fact;
 
 use crate::facts::{has_running_leader, unused_brokers};
@@ -26,27 +25,20 @@ impl PlanRunner<'_> {
         let (limit, activations_before) = (self.plan.wait_limit(), self.activation_count());
         let planned_ids = self.plan.node_ids();
         let excluded: Vec<NodeId> = planned_ids.chain(self.abandoned_brokers.clone()).collect();
-        let to_start = |run: &Run, fenced: &[NodeId]| {
-            let mut ids = brokers_to_start(run, &excluded);
-            ids.retain(|id| !fenced.contains(id));
-            ids
-        };
-        let (mut is_quiet, fenced) = (false, self.fenced_brokers.clone());
+        let staying_down = [&excluded[..], &self.fenced_brokers].concat();
+        let mut is_quiet = false;
         // The registered brokers that are not in the plan can be started only once an active controller has loaded the metadata.
         self.run_until(limit, |run| {
             is_quiet = quiet.observe_and_check_quiet(run);
-            is_quiet || !to_start(run, &fenced).is_empty()
+            is_quiet || !brokers_to_start(run, &staying_down).is_empty()
         });
         let absent = brokers_to_start(self.run(), &excluded);
         if !absent.is_empty() && self.unused_brokers.is_none() {
             self.unused_brokers = Some(unused_brokers(self.run(), &absent));
         }
-        let unstarted = to_start(self.run(), &fenced);
+        let unstarted = brokers_to_start(self.run(), &staying_down);
         if !unstarted.is_empty() {
-            for id in unstarted {
-                self.cluster.act(ClientAction::StartBroker(id, None));
-            }
-            self.cluster.run_for(Time::ZERO);
+            self.start_registered_brokers(unstarted);
             quiet = QuiescenceDetector::new(self.plan.extra_linger());
             is_quiet = self.run_until(limit, |run| quiet.observe_and_check_quiet(run));
         }
@@ -84,6 +76,11 @@ impl PlanRunner<'_> {
             Instability::Pending(self.run().explain(&stable))
         });
         false
+    }
+
+    /// How long the controller can need to fence a broker that is down.
+    pub(super) fn fencing_time(&self) -> Time {
+        time_to_register(self.run()).unwrap_or(Time::ZERO)
     }
 
     fn activation_count(&self) -> usize {

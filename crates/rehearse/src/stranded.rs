@@ -25,39 +25,37 @@ pub(crate) enum Outlook {
 /// The outlook of each such partition, by name.
 pub(crate) type Outlooks = BTreeMap<String, Outlook>;
 
-/// Remembers the offline partitions that still had an ISR, because only their past tells the bug from other causes.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct StrandedMonitor {
-    pub(crate) offline_with_isr: BTreeSet<String>,
-}
-
-impl StrandedMonitor {
-    pub(crate) fn end_phase(&mut self, run: &Run, leader: NodeView<'_>) -> Outlooks {
-        let image = leader.image();
-        let before = std::mem::take(&mut self.offline_with_isr);
-        let mut outlooks = Outlooks::new();
-        for topic in image.topics().iter() {
-            let offline = topic
-                .partitions()
-                .filter(|partition| has_no_fallback(partition));
-            for partition in offline.filter(|_| !elects_uncleanly(leader, topic.name())) {
-                let name = format!("{}-{}", topic.name(), partition.partition_id);
-                let mut isr = partition.isr.iter().copied().map(NodeId);
-                let outlook = match isr.clone().next() {
-                    None if before.contains(&name) => Some(Outlook::HitByBug),
-                    None => Some(Outlook::NoCandidate),
-                    Some(last) => (image.features().is_elr_enabled()
-                        && !isr.any(|id| stays_in_isr(run, image, id)))
-                    .then_some(Outlook::AtRisk(last)),
-                };
-                if outlook != Some(Outlook::NoCandidate) {
-                    self.offline_with_isr.insert(name.clone());
-                }
-                outlooks.extend(outlook.map(|outlook| (name, outlook)));
+/// The outlooks at the end of a phase. `offline_with_isr` carries the offline partitions that still had an ISR from one phase to the
+/// next, because only their past tells the bug from other causes.
+pub(crate) fn outlooks(
+    run: &Run,
+    leader: NodeView<'_>,
+    offline_with_isr: &mut BTreeSet<String>,
+) -> Outlooks {
+    let image = leader.image();
+    let before = std::mem::take(offline_with_isr);
+    let mut outlooks = Outlooks::new();
+    for topic in image.topics().iter() {
+        let offline = topic
+            .partitions()
+            .filter(|partition| has_no_fallback(partition));
+        for partition in offline.filter(|_| !elects_uncleanly(leader, topic.name())) {
+            let name = format!("{}-{}", topic.name(), partition.partition_id);
+            let mut isr = partition.isr.iter().copied().map(NodeId);
+            let outlook = match isr.clone().next() {
+                None if before.contains(&name) => Some(Outlook::HitByBug),
+                None => Some(Outlook::NoCandidate),
+                Some(last) => (image.features().is_elr_enabled()
+                    && !isr.any(|id| stays_in_isr(run, image, id)))
+                .then_some(Outlook::AtRisk(last)),
+            };
+            if outlook != Some(Outlook::NoCandidate) {
+                offline_with_isr.insert(name.clone());
             }
+            outlooks.extend(outlook.map(|outlook| (name, outlook)));
         }
-        outlooks
     }
+    outlooks
 }
 
 /// Whether the partition has no leader, no eligible leader replica and no last known leader.

@@ -11,6 +11,7 @@ use scenario::action::UpgradeType;
 
 use super::facts::level_name;
 use super::plan::{NodeChanges, PhaseFault, RollOrder, Step};
+use crate::lists::non_empty;
 
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -68,11 +69,8 @@ fn describe_changes(changes: &NodeChanges, preposition: &str) -> String {
 }
 
 fn describe_configs(changes: &NodeChanges) -> String {
-    let ids: Vec<NodeId> = changes.configs.keys().copied().collect();
-    if ids.is_empty() {
-        return String::new();
-    }
-    format!(" with a new configuration of {}", nodes(&ids))
+    let ids = non_empty(changes.configs.keys().copied());
+    ids.map_or_default(|ids| format!(" with a new configuration of {}", nodes(&ids)))
 }
 
 /// Formats the common release, or the release of each node if they differ.
@@ -90,9 +88,9 @@ pub(crate) fn is_internal(partition: &str) -> bool {
     disk::path::file_name(partition).starts_with("__")
 }
 
-pub(crate) fn truncated_list(names: &[String]) -> String {
+pub(crate) fn truncated_list(names: impl IntoIterator<Item: ToString>) -> String {
     const MAX_LISTED: usize = 6;
-    let mut names: Vec<&str> = names.iter().map(String::as_str).collect();
+    let mut names = names.into_iter().map(|name| name.to_string()).collect_vec();
     names.sort_by_key(|name| is_internal(name));
     let (listed, rest) = names.split_at(names.len().min(MAX_LISTED));
     listed.join(", ") + if rest.is_empty() { "" } else { ", …" }

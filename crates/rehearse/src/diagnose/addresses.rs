@@ -150,7 +150,7 @@ pub(super) fn before_start<'a>(
         .values()
         .filter(|facts| facts.kraft_version == 0 || Some(facts.node) == newest)
     {
-        let voters = config(facts.node).map_or(Vec::new(), |config| voters_at_start(facts, config));
+        let voters = config(facts.node).map_or_default(|config| voters_at_start(facts, config));
         let check_voter = |(id, address): &(NodeId, Address)| {
             config(*id).map_or(AddressCheck::Verified, |config| {
                 check_address(config, address)
@@ -310,4 +310,27 @@ pub(super) fn controllers_advertising_hostname(quorum: &Quorum<'_>) -> Vec<NodeI
         .filter(is_affected)
         .map(Machine::id)
         .collect()
+}
+
+/// The maximum number of hosts in a headline. The description lists all of them.
+const MAX_LISTED_HOSTS: usize = 3;
+
+/// Reports the host names that match no service of a Compose project, each paired with the service that was probably intended.
+pub(crate) fn unknown_hosts_finding<'a>(
+    unknown: impl Iterator<Item = &'a (String, String)>,
+) -> Option<Finding> {
+    let unknown: BTreeSet<_> = unknown.collect();
+    unknown.first()?;
+    let mut hosts = unknown.iter().map(|(host, _)| host).take(MAX_LISTED_HOSTS);
+    let mut fixes = unknown
+        .iter()
+        .map(|(host, service)| format!("{service} for {host}"));
+    let headline = format!("no service is named {}", hosts.join(" or "));
+    let description = format!(
+        "{headline}, where the nodes look for controllers: write {}; if your DNS resolves such names, add --assume {}",
+        fixes.join(", "),
+        Assumption::HOST_NAMES
+    );
+    let finding = Finding::new(Cause::OtherAddress, description).with_tag(Assumption::HOST_NAMES);
+    Some(finding.with_headline(headline))
 }

@@ -2,20 +2,19 @@
 
 use config::preflight::{Effect, Fix, has_unknown_principal, rejection};
 use records::NodeId;
-use world::{Machine, World};
+use world::World;
 
 use super::assumption::Assumption;
 use super::cause::Cause;
 use super::finding::Finding;
-use crate::facts::has_running_leader;
+use crate::facts::has_leader;
 use crate::inventory::Inventory;
 use crate::plan::{Edit, Plan};
 
 /// Returns the configuration findings, and the nodes that exit because of their configuration.
 pub(super) fn findings(world: &World) -> (Vec<Finding>, Vec<NodeId>) {
     let problems = world.configuration_problems();
-    let mut processes = world.machines().filter_map(Machine::process);
-    let has_leader = processes.any(|node| has_running_leader(world, node));
+    let has_leader = has_leader(world);
     let findings = problems.iter().map(|problem| {
         let when = if has_leader && problem.cause.ends_when_metadata_is_loaded() {
             "the quorum can elect no leader after a full restart: "
@@ -56,6 +55,5 @@ pub(super) fn principals_assumption(plan: &Plan, inventory: &Inventory) -> Optio
     } else {
         Assumption::Principals
     };
-    let controllers = plan.nodes.iter().filter(|node| node.is_controller());
-    (is_unknown && controllers.count() > 1).then_some(assumption)
+    (is_unknown && plan.controllers().count() > 1).then_some(assumption)
 }

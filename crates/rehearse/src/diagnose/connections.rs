@@ -194,11 +194,12 @@ pub(super) fn unreachable_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding>
             && !listed.iter().any(matches_a_controller)
     });
     let description = "has no given controller in controller.quorum.bootstrap.servers, and may not find a new leader";
-    servers
-        .map(|server| Finding::for_node(Cause::OtherAddress, server.node_id, description))
-        .map(|finding| finding.with_tag(Assumption::VOTER_ADDRESSES))
-        .map(|finding| finding.with_headline("a node may not find the next leader"))
-        .collect()
+    let finding = |id| {
+        Finding::for_node(Cause::OtherAddress, id, description)
+            .with_tag(Assumption::VOTER_ADDRESSES)
+            .with_headline("a node may not find the next leader")
+    };
+    servers.map(|server| finding(server.node_id)).collect()
 }
 
 /// Describes a port conflict between two nodes. Nodes that find their quorum at loopback addresses are on one machine, and so are nodes

@@ -15,7 +15,7 @@ use super::partition_folders::{
     damaged_files, later_retention, renamed_folders, replicas_behind, restored_disks,
     short_retention, start_findings,
 };
-use super::quorum::{Quorum, directory_id};
+use super::quorum::Quorum;
 use super::shared_procedures::write_meta_properties;
 use super::voter_sets::split_quorum;
 use super::{addresses, connections, epoch_checkpoint};
@@ -25,6 +25,7 @@ use crate::lists::{distinct, non_empty};
 use crate::messages::{BrokerStart, Effect, Placement};
 use crate::plan::{Plan, Step};
 use crate::plan_runner::PlanRunner;
+use crate::stored::directory_id_in;
 
 /// The contradictions and assumptions in the files and configurations of a plan, after its edits and before any node starts.
 #[derive(Clone, Debug, Default)]
@@ -140,7 +141,7 @@ fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Find
     let mut holders: BTreeMap<Uuid, Vec<(NodeId, &String)>> = BTreeMap::new();
     for machine in machines_with(quorum.world, ProcessRole::Broker) {
         for dir in &machine.config().server().log_dirs {
-            if let Some(id) = directory_id(machine, dir) {
+            if let Some(id) = directory_id_in(machine.disk(), dir) {
                 holders.entry(id).or_default().push((machine.id(), dir));
             }
         }
@@ -200,7 +201,7 @@ fn role_advice(quorum: &Quorum<'_>, id: NodeId) -> String {
 }
 
 fn missing_roles(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
-    let voters = quorum.newest_log().map_or(Vec::new(), NodeFacts::voter_ids);
+    let voters = quorum.newest_log().map_or_default(NodeFacts::voter_ids);
     let brokers = inventory.brokers();
     let findings = quorum.world.machines().filter_map(|machine| {
         let id = machine.id();

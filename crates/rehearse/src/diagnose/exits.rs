@@ -22,15 +22,15 @@ use super::directories::{
 };
 use super::facts::{FileLocation, NodeFacts};
 use super::finding::{Finding, RecoveryProcedure};
-use super::quorum::{Quorum, directory_id, meta_property};
+use super::quorum::{Quorum, meta_property};
 use super::shared_procedures::{
     missing_version_procedures, move_away, newer_release, raise_level_on_older_release,
     set_property, write_meta_properties,
 };
-use crate::facts::{QuorumFacts, unsupported};
+use crate::facts::{QuorumFacts, has_leader, processes, unsupported};
 use crate::lists::{distinct, non_empty};
 use crate::plan::Edit;
-use crate::stored::{quorum_state_in, snapshot_id};
+use crate::stored::{directory_id_in, quorum_state_in, snapshot_id};
 
 /// Explains why a machine's process is down, unless it was stopped on purpose.
 pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding> {
@@ -78,8 +78,7 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
 
 /// Reports the brokers that the controller refuses because their releases lack a finalized feature level.
 pub(super) fn outdated_brokers(world: &World) -> Option<Finding> {
-    let mut running = world.machines().filter_map(Machine::process);
-    let leader = running.find(|node| node.role() == raft::Role::Leader)?;
+    let leader = processes(world).find(|node| node.role() == raft::Role::Leader)?;
     let outdated = world.machines().filter(|machine| {
         let broker = machine.last_process().and_then(NodeView::broker);
         let level = || QuorumFacts::of_node(leader).unsupported_by(machine.rules());
@@ -229,7 +228,7 @@ fn classify_exit(
     } else if let Some((place, _, why)) = unsupported_level(machine, facts) {
         let why = format!("{} has {why}", path::file_name(&place.file));
         (Cause::UnsupportedMetadataVersion, why, Some(place.clone()))
-    } else if exited_empty && quorum.has_leader() {
+    } else if exited_empty && has_leader(quorum.world) {
         let why = "its log is empty, and it learned of a leader before it knew the voters: it has to start after the others";
         (Cause::StartedTooEarly, why.into(), None)
     } else if let Some(damage) = damage(&|name| name.ends_with(".checkpoint")) {
@@ -308,7 +307,7 @@ fn rewrite_meta_properties(
     if is_empty || (is_broker && owner.is_some() && !is_clone) {
         return None;
     }
-    let stored_id = directory_id(machine, dir);
+    let stored_id = directory_id_in(machine.disk(), dir);
     let stored_id = stored_id.filter(|id| !id.is_reserved() && !is_clone);
     let voter_id = quorum
         .voter_directory(id)

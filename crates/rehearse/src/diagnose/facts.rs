@@ -4,6 +4,7 @@ use config::meta_properties::{self, MetaProperties};
 use disk::{Disk, path};
 use engine::observer::LogBatches;
 use invariants::records;
+use itertools::Itertools as _;
 use node::NodeConfig;
 use raft_log::batch::{Batch, read_batches};
 use raft_log::checkpoint::{parse_name, snapshot_file_name};
@@ -105,6 +106,15 @@ impl NodeFacts {
     pub(super) fn dynamic_voters(&self) -> Option<&[Voter]> {
         let (_, voters) = self.voters.as_ref()?;
         (self.kraft_version > 0).then_some(voters)
+    }
+
+    /// The voters in the last voters record, whatever the kraft.version.
+    pub(crate) fn stored_voters(&self) -> impl Iterator<Item = &Voter> {
+        self.voters.iter().flat_map(|(_, voters)| voters)
+    }
+
+    pub(crate) fn stored_voter(&self, id: NodeId) -> Option<&Voter> {
+        self.stored_voters().find(|voter| voter.voter_id == id.0)
     }
 
     pub(super) fn voters_location(&self) -> Option<FileLocation> {
@@ -235,8 +245,7 @@ impl NodeFacts {
             let base: i64 = file.name.strip_suffix(".log")?.parse().ok()?;
             Some((base, path::join(partition, file.name)))
         });
-        let mut segments: Vec<(i64, String)> = segments.collect();
-        segments.sort();
+        let segments = segments.sorted().collect_vec();
         if let Some((first, _)) = segments.first() {
             self.log = (*first, *first);
         }

@@ -8,6 +8,7 @@ use releases::Release;
 use super::cause::Cause;
 use super::created_node::CreatedNode;
 use super::facts::FileLocation;
+use crate::lists::find_or_push;
 use crate::plan::{Edit, Plan, PlannedNode, Step};
 
 /// A diagnosed problem, such as why a node does not run or has no leader, with the procedures that may repair it.
@@ -218,19 +219,15 @@ impl fmt::Display for Finding {
 pub fn deduplicate<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<Finding> {
     let mut groups: Vec<(Finding, BTreeSet<NodeId>)> = Vec::new();
     for finding in findings {
-        let same = |(kept, _): &&mut (Finding, _)| {
+        let new = (finding.clone(), BTreeSet::new());
+        let (kept, nodes) = find_or_push(&mut groups, new, |(kept, _), _| {
             kept.description == finding.description
                 || (kept.fact.is_some() && kept.fact == finding.fact)
-        };
-        match groups.iter_mut().find(same) {
-            Some((kept, nodes)) => {
-                nodes.extend(finding.node);
-                let mut new = finding.procedures.clone();
-                new.retain(|procedure| !kept.procedures.contains(procedure));
-                kept.procedures.extend(new);
-            }
-            None => groups.push((finding.clone(), finding.node.into_iter().collect())),
-        }
+        });
+        nodes.extend(finding.node);
+        let mut procedures = finding.procedures.clone();
+        procedures.retain(|procedure| !kept.procedures.contains(procedure));
+        kept.procedures.extend(procedures);
     }
     let merge = |(mut finding, nodes): (Finding, BTreeSet<NodeId>)| {
         if let Some(fact) = finding.fact.take_if(|_| nodes.len() > 1) {

@@ -6,22 +6,27 @@ use engine::describe::nodes;
 use itertools::Itertools as _;
 use node::NodeView;
 use raft::VoterNode;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::quorum_state;
 use records::feature::KRAFT_VERSION;
 use records::{NodeId, Uuid};
 use releases::Release;
 use releases::raft::KRaftVersionUpgrade;
+use scenario::action::{Format, Nodes};
 use world::{Machine, World};
 
 use super::addresses::{set_static_voters, unreachable_voters, voter_addresses};
 use super::cause::Cause;
-use super::directories::{VOTERS, reformat, replace_voter, resync, start_last};
+use super::created_node::CreatedNode;
+use super::directories::{VOTERS, format_action, reformat, replace_voter, resync, start_last};
 use super::finding::{Finding, RecoveryProcedure};
-use super::logs::copy_log;
-use super::lost_voters::recreate_voters;
-use super::quorum::{Quorum, directory_id};
+use super::logs::{copy_log, remove_quorum_state_files};
+use super::quorum::Quorum;
 use super::shared_procedures::{published_releases, raise_and_restart, write_meta_properties};
-use crate::facts::{has_running_leader, replica_key};
+use crate::facts::{has_leader, has_running_leader, processes, replica_key};
 use crate::lists::{agreeing, grouped, non_empty};
+use crate::plan::Edit;
+use crate::stored::directory_id_in;
 
 pub(super) fn findings(quorum: &Quorum<'_>) -> Vec<Finding> {
     let leaderless = quorum
@@ -35,12 +40,12 @@ pub(super) fn findings(quorum: &Quorum<'_>) -> Vec<Finding> {
 
 /// Reports nodes that are only observers, because the voter set lists their node id with another directory id.
 pub(super) fn replaced_voters(world: &World) -> Vec<Finding> {
-    let nodes = || world.machines().filter_map(Machine::process);
-    let voters = nodes()
+    let voters = processes(world)
         .filter(|node| node.is_active())
         .flat_map(|leader| leader.voters().iter());
     let is_replaced = |voter: &&VoterNode| {
-        nodes().any(|node| node.id() == voter.voter_key.id && !voter.is_voter(replica_key(node)))
+        processes(world)
+            .any(|node| node.id() == voter.voter_key.id && !voter.is_voter(replica_key(node)))
     };
     let findings = voters.filter(is_replaced).map(|voter| {
         let id = voter.voter_key.id;
@@ -54,7 +59,7 @@ fn node_findings(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
     let mut findings: Vec<Finding> = cluster_id_mismatch(quorum, node).into_iter().collect();
     let voters = node.voters();
     // Without a leader, a broker just waits for one.
-    if !node.has_controller() && !quorum.has_leader() {
+    if !node.has_controller() && !has_leader(quorum.world) {
         return findings;
     }
     if voters.is_empty() {
@@ -91,7 +96,7 @@ fn cluster_id_mismatch(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Findin
 fn rewrite_cluster_id(machine: &Machine, cluster: Option<&str>) -> Option<RecoveryProcedure> {
     let dirs = machine.config().server().all_directories();
     let procedures = dirs.iter().filter_map(|dir| {
-        let directory = directory_id(machine, dir)?;
+        let directory = directory_id_in(machine.disk(), dir)?;
         Some(write_meta_properties(
             machine.id(),
             dir,
@@ -159,9 +164,8 @@ fn upgrade_to_dynamic_quorum(
     let newer_release = later
         .find(can_upgrade)
         .filter(|release| Some(*release) != current);
-    let start = newer_release.map_or_else(String::new, |release| {
-        format!(" and start all nodes on {release}")
-    });
+    let start =
+        newer_release.map_or_default(|release| format!(" and start all nodes on {release}"));
     let title = format!(
         "{}{start}, raise {KRAFT_VERSION} to 1, and restart the nodes without \
          the list: from then on controller.quorum.bootstrap.servers is enough",
@@ -203,16 +207,18 @@ fn directory_id_mismatch(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Findi
 
 fn too_few_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
     let voters = node.voters();
-    let running = voters.iter().filter(|voter| quorum.is_running(voter));
-    let running_ids: Vec<NodeId> = running.map(|voter| voter.voter_key.id).collect();
+    let ids = |is_running| {
+        let selected = voters
+            .iter()
+            .filter(|voter| quorum.is_running(voter) == is_running);
+        selected.map(|voter| voter.voter_key.id).collect_vec()
+    };
+    let (running_ids, missing) = (ids(true), ids(false));
     let (running, all, needed) = (running_ids.len(), voters.len(), voters.len() / 2 + 1);
     if running >= needed {
         return None;
     }
     let verb = |count| agreeing(count, "is", "are");
-    let missing = node.voters().iter();
-    let missing = missing.filter(|voter| !quorum.is_running(voter));
-    let missing: Vec<NodeId> = missing.map(|voter| voter.voter_key.id).collect();
     let state = |id: &NodeId| match quorum.world.machine(*id) {
         None => "missing",
         Some(machine) if machine.process().is_none() => "given, but not running",
@@ -242,4 +248,56 @@ fn too_few_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
 
 fn display_id(id: Option<Uuid>) -> String {
     id.map_or_else(|| "none".to_owned(), |id| id.to_string())
+}
+
+/// A procedure that recreates the voters that are not in the input, with new disks, their old ids and the most up-to-date log.
+fn recreate_voters(
+    quorum: &Quorum<'_>,
+    node: NodeView<'_>,
+    missing: &[NodeId],
+) -> Option<RecoveryProcedure> {
+    let source = quorum.newest_log()?;
+    let mut lost = missing.to_vec();
+    lost.retain(|id| quorum.world.machine(*id).is_none());
+    let voters = node.voters();
+    let created = lost.iter().map(|id| {
+        let voter = voters.iter().find(|voter| voter.voter_key.id == *id)?;
+        let listener = node.config().controller_listener();
+        Some(CreatedNode {
+            node: *id,
+            directory: voter.voter_key.directory_id?,
+            cluster_id: source.cluster_id.clone()?,
+            address: voter.listeners.address(&listener)?.to_string(),
+            like: node.id(),
+        })
+    });
+    let created: Vec<CreatedNode> = created.collect::<Option<_>>()?;
+    let first = created.first()?;
+    let mut ids = created.iter().map(|node| {
+        format!(
+            "node.id={} and directory.id={} at {}",
+            node.node, node.directory, node.address
+        )
+    });
+    let title = format!(
+        "recreate {} with the old ids, each with a meta.properties of version=1 and cluster.id={} ({}), and with a copy of \
+         {METADATA_LOG_DIR_NAME} of node {}; before any of them starts, move {} of all nodes aside",
+        nodes(&lost),
+        first.cluster_id,
+        ids.join("; "),
+        source.node,
+        quorum_state::FILE_NAME
+    );
+    // Make all nodes forget the last leader: if it is recreated without its `quorum-state`, it exits when a peer names it as leader.
+    let copies = copy_log(source.node, &lost).edits.into_iter();
+    let mut procedure =
+        RecoveryProcedure::new(title, copies.chain(remove_quorum_state_files(quorum)));
+    if node.config().server().all_directories().len() > 1 {
+        procedure.edits.push(Edit::Format(Format {
+            nodes: Nodes::from_ids(lost.iter().copied()),
+            ..format_action(quorum, quorum.world.machine(node.id())?)
+        }));
+    }
+    procedure.created = created;
+    Some(procedure.only_if(format!("the disks of {} are gone for good", nodes(&lost))))
 }

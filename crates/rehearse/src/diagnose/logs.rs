@@ -10,13 +10,13 @@ use super::cause::Cause;
 use super::directories::{empty_dirs_precondition, format_action, mismatched_node_id};
 use super::facts::NodeFacts;
 use super::finding::{Finding, RecoveryProcedure};
-use super::quorum::{Quorum, directory_id, voter_directory};
+use super::quorum::{Quorum, voter_directory};
 use super::shared_procedures::write_meta_properties;
 use crate::inventory::{Inventory, Relation, StoredLog};
 use crate::lists::non_empty;
 use crate::plan::{Edit, Plan};
 use crate::plan_runner::PlanRunner;
-use crate::stored::{has_files, meta_property_in, snapshot_end_in};
+use crate::stored::{directory_id_in, has_files, meta_property_in, snapshot_end_in};
 
 /// The end of the longest prefix that the logs of more than half of the voters have in common; 0 for none.
 pub fn majority_end(nodes: &[NodeFacts]) -> i64 {
@@ -134,7 +134,7 @@ pub(super) fn restore_log(
         let id = machine.id();
         for dir in machine.config().server().all_directories() {
             let cluster = meta_property_in(machine.disk(), &dir, "cluster.id");
-            let stored_id = directory_id(machine, &dir);
+            let stored_id = directory_id_in(machine.disk(), &dir);
             let is_metadata = dir == machine.metadata_dir();
             let directory = voter_directory([source], id)
                 .filter(|_| is_metadata)

@@ -1,7 +1,7 @@
 //! Explains why a quorum has no leader, and proposes recovery procedures.
 //!
 //! Reading order: [`NodeFacts`] (the facts in a node's files), [`Cause`], [`Finding`] and [`RecoveryProcedure`] (problems and repairs),
-//! [`CreatedNode`] and `lost_voters` (recreating a lost voter), `quorum` (the facts of all nodes), `exits` (processes that exited),
+//! [`CreatedNode`] (a lost voter that is recreated), `quorum` (the facts of all nodes), `exits` (processes that exited),
 //! `leaderless` (running nodes without a leader), `stuck` (a leader without metadata.version), `logs` (lagging or diverged logs),
 //! [`before_start()`] (damage that recovery hides), `cross_check`, `voter_sets` and `addresses` (contradictions, and the [`Assumption`]s of a run),
 //! `shared_procedures` and `directories` (recovery procedures that several findings share), [`ProcedureKind`] (their order), [`Trial`]
@@ -20,19 +20,17 @@ mod epoch_checkpoint;
 mod exits;
 mod facts;
 mod finding;
-pub(crate) mod host_names;
 mod leaderless;
 mod logs;
-mod lost_voters;
 mod next_restart;
 mod partition_folders;
 mod procedure;
 mod quorum;
-mod removed_configs;
 mod shared_procedures;
 mod stuck;
 mod voter_sets;
 
+pub(crate) use addresses::unknown_hosts_finding;
 pub use assumption::Assumption;
 pub use before_start::{before_start, causes_of_loss};
 pub use cause::Cause;

@@ -1,8 +1,10 @@
 //! Warns of replay hazards: the metadata errors that known Kafka bugs cause when a node replays its log at the next restart.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use image::parts::configs::TOPIC;
 use records::NodeId;
+use releases::topic_configs::TopicConfig;
 use releases::{KnownBug, Release};
 use scenario::action::{ClientAction, MetadataRequest};
 
@@ -10,8 +12,8 @@ use super::{Cause, Finding};
 use crate::inventory::replay_hazards::{
     CONFIG_BUG, REPLAY_BUG, Replay, ReplayHazards, SCRAM_BUG, snapshot_differences,
 };
-use crate::inventory::{Inventory, StoredLog};
-use crate::lists::non_empty;
+use crate::inventory::{Entity, Inventory, StoredLog};
+use crate::lists::{grouped, non_empty};
 use crate::plan::{Plan, Step};
 use crate::text::truncated_list;
 
@@ -30,10 +32,11 @@ pub(crate) struct NextRestart {
 }
 
 fn config_list(configs: &BTreeSet<(String, String)>) -> String {
-    let names = configs
-        .iter()
-        .map(|(topic, key)| format!("{key} of {topic}"));
-    truncated_list(&names.collect::<Vec<_>>())
+    truncated_list(
+        configs
+            .iter()
+            .map(|(topic, key)| format!("{key} of {topic}")),
+    )
 }
 
 fn steps(plans: &[Plan]) -> impl Iterator<Item = &Step> {
@@ -106,7 +109,7 @@ fn damaged_snapshot_finding(log: &StoredLog) -> Option<Finding> {
             "already has {configs} back from a deleted topic ({CONFIG_BUG}): set each such key to its intended value now"
         )
     } else if !damage.lost_users.is_empty() {
-        let users = truncated_list(&Vec::from_iter(damage.lost_users));
+        let users = truncated_list(damage.lost_users);
         format!("has already lost the credentials of {users} ({SCRAM_BUG}): set them again")
     } else {
         return None;
@@ -158,7 +161,7 @@ impl NextRestart {
         };
         let newest_release = start_releases(plans, |_| true).pop_last();
         if let Some(release) = newest_release {
-            result.warnings = super::removed_configs::warnings(inventory, release);
+            result.warnings = removed_config_warnings(inventory, release);
         }
         for log in inventory.logs_in_use() {
             result.faults.extend(damaged_snapshot_finding(log));
@@ -219,7 +222,7 @@ releases::KafkaCommand::SetTopicConfig
             ));
         }
         if !hazards.lost_users.is_empty() {
-            let users = truncated_list(&Vec::from_iter(hazards.lost_users));
+            let users = truncated_list(hazards.lost_users);
             self.reported_bugs.insert(SCRAM_BUG);
             self.faults.push(finding(
                 SCRAM_BUG,
@@ -237,4 +240,37 @@ releases::KafkaCommand::SetTopicConfig
             ));
         }
     }
+}
+
+/// One warning for each stored topic config that was removed in or before `release` (KAFKA-19851).
+fn removed_config_warnings(inventory: &Inventory, release: Release) -> Vec<Finding> {
+    let mut removed_in = BTreeMap::new();
+    for pair in Release::ALL.windows(2).filter(|pair| pair[1] <= release) {
+        let configs = TopicConfig::of_release(pair[0]).map(|config| config.name);
+        let removed = configs.filter(|name| TopicConfig::named_in(release, name).is_none());
+        removed_in.extend(removed.map(|name| (name, pair[1])));
+    }
+    let stored = inventory
+        .present_entities()
+        .filter_map(|entity| match entity {
+            Entity::Config {
+                resource_type: TOPIC,
+                resource,
+                key,
+            } if removed_in.contains_key(key.as_str()) => Some((key.as_str(), resource)),
+            _ => None,
+        });
+    let topics_by_key: BTreeMap<_, Vec<_>> = grouped(stored);
+    let findings = topics_by_key.into_iter().map(|(key, topics)| {
+        let description = format!(
+            "Kafka {} has removed the topic config {key}, which is set for {}; it then blocks other changes of these topics' configs, \
+             or is dropped (KAFKA-19851): delete or replace it with kafka-configs.sh before the upgrade",
+            removed_in[key],
+            truncated_list(&topics)
+        );
+        Finding::new(Cause::Configuration, description)
+            .with_known_bug(KnownBug::KAFKA_19851.id)
+            .with_headline("a topic has a config that was removed")
+    });
+    findings.collect()
 }

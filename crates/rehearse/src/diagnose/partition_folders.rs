@@ -5,13 +5,13 @@ use std::fmt::Display;
 
 use disk::path;
 use engine::describe::{counted, nodes};
-use raft_log::Corrupt;
 use raft_log::partition_metadata::{self, PartitionMetadata};
 use records::NodeId;
 
 use super::cause::Cause;
 use super::finding::{Finding, RecoveryProcedure};
 use crate::inventory::Inventory;
+use crate::lists::grouped;
 use crate::messages::{BrokerStart, Candidacy, Effect, Placement, Replica, UnknownReason};
 use crate::plan::{Edit, Plan};
 use crate::text::{partition_list, truncated_list};
@@ -38,12 +38,10 @@ pub(super) fn replicas_behind(placement: &Placement, inventory: &Inventory) -> V
 /// Reports damaged checkpoints and segments. An unreadable checkpoint takes its whole directory offline
 /// (`4.4:storage/…/CheckpointFileWithFailureHandler.java`).
 pub(super) fn damaged_files(placement: &Placement, inventory: &Inventory) -> Vec<Finding> {
-    let mut by_node: BTreeMap<NodeId, Vec<(&String, &Corrupt)>> = BTreeMap::new();
-    for (node, file, damage) in &inventory.partitions.anomalies.damaged {
-        if placement.reads(*node, file) {
-            by_node.entry(*node).or_default().push((file, damage));
-        }
-    }
+    let damaged = inventory.partitions.anomalies.damaged.iter();
+    let read = damaged.filter(|(node, file, _)| placement.reads(*node, file));
+    let by_node: BTreeMap<_, Vec<_>> =
+        grouped(read.map(|(node, file, damage)| (*node, (file, damage))));
     let findings = by_node.into_iter().map(|(node, damaged)| {
         let files: Vec<String> = damaged.iter().map(|(file, _)| (*file).clone()).collect();
         let fact = format!("cannot load a log directory because of {}", damaged[0].1);
@@ -69,7 +67,7 @@ pub(super) fn start_findings<'a>(
 ) -> Vec<Finding> {
     let names = || replicas.clone().map(Replica::name).collect::<Vec<_>>();
     let damaged = |reason: &dyn Display| {
-        let names = truncated_list(&names());
+        let names = truncated_list(names());
         let fact = format!(
             "can exit at its start, or delete messages of {names}, because {reason}: back those folders up first"
         );
@@ -214,14 +212,8 @@ fn folders_without_topic_id<'a>(
     let known_topics = inventory.topics_known_to(node);
     let (current, uncertain): (Vec<Replica<'_>>, _) =
         replicas.partition(|replica| known_topics.contains(&replica.topic_id()));
-    let list = |replicas: &[Replica<'_>]| {
-        truncated_list(
-            &replicas
-                .iter()
-                .map(|replica| replica.name())
-                .collect::<Vec<_>>(),
-        )
-    };
+    let list =
+        |replicas: &[Replica<'_>]| truncated_list(replicas.iter().map(|replica| replica.name()));
     let finding = |replicas, doubt| {
         let fact = format!(
             "has no readable partition.metadata in {}: a broker renames a folder without that file to -stray and starts it empty, and exits if the file is damaged{doubt}",

@@ -9,8 +9,8 @@ use releases::Release;
 use world::{Machine, World};
 
 use super::facts::NodeFacts;
-use crate::facts::{has_running_leader, machines_with, replica_key};
-use crate::stored::{self, directory_id_in, meta_property_in};
+use crate::facts::{machines_with, processes, replica_key};
+use crate::stored::{self, meta_property_in};
 
 /// The on-disk state and the running processes of all nodes.
 pub(super) struct Quorum<'a> {
@@ -23,7 +23,7 @@ impl<'a> Quorum<'a> {
     pub(super) fn of(world: &'a World) -> Self {
         Quorum {
             world,
-            running: world.machines().filter_map(Machine::process).collect(),
+            running: processes(world).collect(),
             facts: world
                 .machines()
                 .map(|machine| (machine.id(), NodeFacts::of(machine)))
@@ -45,12 +45,6 @@ impl<'a> Quorum<'a> {
         machines
             .map(|machine| (machine.id(), machine.rules().release))
             .collect()
-    }
-
-    pub(super) fn has_leader(&self) -> bool {
-        self.running
-            .iter()
-            .any(|node| has_running_leader(self.world, *node))
     }
 
     /// The node with the most up-to-date log, by last epoch and then by end offset.
@@ -90,10 +84,6 @@ impl<'a> Quorum<'a> {
     }
 }
 
-pub(super) fn directory_id(machine: &Machine, dir: &str) -> Option<Uuid> {
-    directory_id_in(machine.disk(), dir)
-}
-
 /// Like `meta_property_in`, but tries the metadata directory first, and then each of `log.dirs`.
 pub(super) fn meta_property(machine: &Machine, key: &str) -> Option<String> {
     let server = machine.config().server();
@@ -118,7 +108,5 @@ pub fn voter_directory<'a>(
 ) -> Option<Uuid> {
     let with_voters = nodes.into_iter().filter(|facts| facts.voters.is_some());
     let newest = with_voters.max_by_key(|facts| facts.position())?;
-    let (_, voters) = newest.voters.as_ref()?;
-    let voter = voters.iter().find(|voter| voter.voter_id == id.0)?;
-    Some(voter.voter_directory_id)
+    Some(newest.stored_voter(id)?.voter_directory_id)
 }

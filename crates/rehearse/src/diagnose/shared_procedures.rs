@@ -65,7 +65,7 @@ pub(super) fn write_meta_properties(
     let mut meta = MetaProperties::v1(cluster, node, Uuid::ZERO);
     meta.directory_id = directory;
     let content = meta.to_bytes("");
-    let directory = directory.map_or_else(String::new, |id| format!(", directory.id={id}"));
+    let directory = directory.map_or_default(|id| format!(", directory.id={id}"));
     let title =
         format!("rewrite {file}: version=1, node.id={node}, cluster.id={cluster}{directory}{hint}");
     let edit = Edit::Put {
@@ -107,7 +107,7 @@ pub(super) fn raise_level_on_older_release(
 /// start until a snapshot covers it, so `older` must write one.
 fn raise_level_on_release(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
     let max_level = supported_range(METADATA_VERSION, &older.rules())?.max;
-    let releases: BTreeMap<NodeId, Release> = quorum.releases();
+    let releases = quorum.releases();
     let mut edits: Vec<Edit> = quorum
         .facts
         .values()

@@ -12,6 +12,7 @@ use super::facts::NodeFacts;
 use super::finding::Finding;
 use super::quorum::Quorum;
 use super::shared_procedures::{missing_version_procedures, set_property};
+use crate::facts::processes;
 use crate::lists::non_empty;
 use crate::plan::{Edit, Plan};
 use crate::timeouts::{MAX_EXTRA_WAIT, QUORUM_TIMEOUTS};
@@ -25,8 +26,7 @@ const VOTE_MS: i32 = 100;
 /// controller is active.
 pub(crate) fn timeouts_without_leader(world: &World) -> Vec<Finding> {
     let mut findings = Vec::new();
-    let processes = world.machines().filter_map(Machine::process);
-    for node in processes.filter(|node| node.has_controller()) {
+    for node in processes(world).filter(|node| node.has_controller()) {
         let (id, settings) = (node.id(), &node.config().server().quorum);
         for timeout in &QUORUM_TIMEOUTS {
             let (key, ms) = (timeout.key, (timeout.value_ms)(settings));
@@ -73,11 +73,12 @@ pub(crate) fn short_vote_timeout(plan: &Plan) -> Option<Finding> {
 /// Reports the voters whose fetch or request timeout can expire while an idle leader holds their fetch. This matters only if the cluster
 /// does not settle.
 pub(crate) fn short_fetch_timeout(world: &World) -> Option<Finding> {
-    let processes = || world.machines().filter_map(Machine::process);
-    let hold_ms = processes().map(|node| fetch_hold_ms(node, node)).max()?;
+    let hold_ms = processes(world)
+        .map(|node| fetch_hold_ms(node, node))
+        .max()?;
     QUORUM_TIMEOUTS.iter().rev().find_map(|timeout| {
         let (key, default, effect) = (timeout.key, timeout.default_ms, timeout.during_fetch?);
-        let too_short = processes().filter(|node| {
+        let too_short = processes(world).filter(|node| {
             node.voters().len() > 1
                 && node.voters().voter(node.id()).is_some()
                 && (timeout.value_ms)(&node.config().server().quorum) < hold_ms + FETCH_MARGIN_MS

@@ -120,15 +120,14 @@ impl Election<'_> {
         let voters = BTreeSet::from_iter([newer.voter_ids(), older.voter_ids()].concat());
         let mut absent = Vec::from_iter(voters);
         absent.retain(|id| self.counts_absent && !self.quorum.facts.contains_key(id));
-        let condition = absent.first().map(|_| {
+        let condition = absent.first().map_or_default(|_| {
             let absent = nodes(&absent);
             format!(", unless the files of {absent} rule that out: give them too")
         });
         let description = format!(
-            "{}, while {}: each side can elect a leader without the other{}",
+            "{}, while {}: each side can elect a leader without the other{condition}",
             describe(newer),
-            describe(older),
-            condition.unwrap_or_default()
+            describe(older)
         );
         Finding::new(Cause::OtherVoters, description)
             .with_tag(Finding::TWO_QUORUMS)
@@ -151,12 +150,11 @@ impl Election<'_> {
         removed.retain(|id| former.contains(id) && !voters.contains(id));
         let addition = removed
             .first()
-            .map(|_| format!(", and then add {} to the voters", nodes(&removed)));
+            .map_or_default(|_| format!(", and then add {} to the voters", nodes(&removed)));
         let title = format!(
-            "start {} first, then {} one at a time, each once the previous ones follow the leader{}",
+            "start {} first, then {} one at a time, each once the previous ones follow the leader{addition}",
             nodes(&first),
-            nodes(&later),
-            addition.unwrap_or_default()
+            nodes(&later)
         );
         let procedure = RecoveryProcedure::new(title, later.into_iter().map(Edit::StartLast));
         let procedure = procedure.then(removed.into_iter().map(Step::AddVoter));

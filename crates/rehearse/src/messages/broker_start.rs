@@ -7,7 +7,7 @@ use disk::path;
 use records::{NodeId, Uuid};
 
 use super::batch_headers::SuspectHeader;
-use super::log_configs::{Downtime, Retention};
+use super::log_configs::{Downtime, Retention, TopicSettings};
 use super::partition::{Folder, Origin, Partition, ReplicaFiles};
 use super::partitions::Partitions;
 use super::placement::Placement;
@@ -42,7 +42,8 @@ pub(crate) enum Effect {
 fn effects(
     input: &Partitions,
     partition: &Partition,
-    (broker, placement): (NodeId, &Placement),
+    broker: NodeId,
+    placement: &Placement,
     downtime: Downtime,
 ) -> Vec<(Effect, Option<usize>)> {
     let Some((node, dirs)) = placement.brokers.get(&broker) else {
@@ -57,7 +58,8 @@ fn effects(
             effects.extend(of_folder.map(|effect| (effect, Some(index))));
         }
     }
-    let Some(slot) = slot else {
+    let Some((slot, settings)) = slot.zip(input.settings(&partition.topic, broker, placement))
+    else {
         return effects;
     };
     // A replica that is empty or outside the ISR catches up first, so its broker's settings apply to the log of one inside.
@@ -76,19 +78,20 @@ fn effects(
         let to_ms = from_ms;
         (own, Downtime { from_ms, to_ms })
     };
-    let retention = input.deleting_retention((partition, log), (broker, placement), downtime);
-    let retention =
-        retention.or_else(|| input.retention_of_unseen_log((partition, log), (broker, placement)));
-    let is_newly_compacted = partition
-        .files(log)
-        .zip(placement.retention.get(node))
-        .is_some_and(|(files, file)| {
-            files.cleaned == 0
-                && files.later_segment_bytes > Some(0)
-                && input
-                    .configs
-                    .is_compacted_by_file(&partition.topic, (broker, file))
-        });
+    let files = partition.files(log);
+    let mut retention = files.and_then(|files| settings.deleting_retention(Some(files), downtime));
+    let mut origins = input.origins(partition, placement);
+    if retention.is_none()
+        && !partition.log(log).has_records()
+        && origins.any(|(_, origin)| origin == Origin::Unknown)
+    {
+        // It fetches from a replica that is not given. The age of those records is unknown, so the length of the stop does not count.
+        let (from_ms, to_ms) = (input.downtime.from_ms, input.downtime.from_ms);
+        retention = settings.deleting_retention(None, Downtime { from_ms, to_ms });
+    }
+    let is_newly_compacted = files.is_some_and(|files| {
+        files.cleaned == 0 && files.later_segment_bytes > Some(0) && settings.is_compacted_by_file()
+    });
     let is_killed = input.shutdown(*node).is_unclean() && partition.has_files_on(*node);
     let assigned = partition.record.directories.get(slot);
     let lacks_directory = assigned
@@ -128,7 +131,7 @@ fn folder_effects(
         ) => Some(Effect::Damaged(reason)),
         _ => None,
     };
-    let has_copy = |hole| partition.on_disk.iter().any(|other| other.log.holds(&hole));
+    let has_copy = |hole| partition.logs().any(|other| other.holds(&hole));
     let effects = [
         (is_assigned && log.holes().any(has_copy)).then_some(Effect::KeepsHole),
         partition
@@ -192,7 +195,7 @@ impl BrokerStart {
         let mut replicas = BTreeMap::<_, Vec<_>>::new();
         for (index, partition) in input.all.iter().enumerate() {
             for (broker, (node, _)) in &placement.brokers {
-                for (effect, folder) in effects(input, partition, (*broker, placement), downtime) {
+                for (effect, folder) in effects(input, partition, *broker, placement, downtime) {
                     replicas
                         .entry((effect, *node))
                         .or_default()
@@ -272,38 +275,19 @@ impl BrokerStart {
 }
 
 impl Partitions {
-    /// The setting with which `broker` would delete records of this log.
-    fn deleting_retention(
-        &self,
-        (partition, log): (&Partition, Origin),
-        (broker, placement): (NodeId, &Placement),
-        downtime: Downtime,
-    ) -> Option<Retention> {
-        let replica = (partition.topic.as_str(), Some(partition.files(log)?));
-        let file = placement.retention.get(&placement.original_id(broker))?;
-        self.configs
-            .deleting_retention(replica, (broker, file), downtime)
-    }
-
-    /// The setting with which `broker` would delete what it fetches from a replica that is not given, if this log has no records.
-    fn retention_of_unseen_log(
-        &self,
-        (partition, log): (&Partition, Origin),
-        (broker, placement): (NodeId, &Placement),
-    ) -> Option<Retention> {
-        let mut origins = self.origins(partition, placement);
-        if partition.log(log).has_records() || !origins.any(|(_, origin)| origin == Origin::Unknown)
-        {
-            return None;
-        }
-        let file = placement.retention.get(&placement.original_id(broker))?;
-        // The age of those records is unknown, so the length of the stop does not count.
-        let downtime = Downtime {
-            to_ms: self.downtime.from_ms,
-            ..self.downtime
-        };
-        self.configs
-            .deleting_retention((&partition.topic, None), (broker, file), downtime)
+    /// `None` if the broker is not given.
+    fn settings<'a>(
+        &'a self,
+        topic: &'a str,
+        broker: NodeId,
+        placement: &'a Placement,
+    ) -> Option<TopicSettings<'a>> {
+        Some(TopicSettings {
+            configs: &self.configs,
+            topic,
+            broker,
+            file: placement.retention.get(&placement.original_id(broker))?,
+        })
     }
 
     /// The input nodes whose files give topics a retention of less than a minute, each with that setting.
@@ -312,23 +296,31 @@ impl Partitions {
         placement: &Placement,
     ) -> impl Iterator<Item = (NodeId, Retention)> {
         placement.brokers.iter().filter_map(|(broker, (node, _))| {
-            let file = placement.retention.get(node)?;
-            Some((*node, self.configs.short_retention((*broker, file))?))
+            // No topic has this name, so no topic config applies.
+            Some((
+                *node,
+                self.settings("", *broker, placement)?.short_retention()?,
+            ))
         })
     }
 
     /// Whether retention or compaction can remove records of this log soon after the start of `broker`.
     pub(super) fn may_remove_records(
         &self,
-        (partition, log): (&Partition, Origin),
-        (broker, placement): (NodeId, &Placement),
+        partition: &Partition,
+        log: Origin,
+        broker: NodeId,
+        placement: &Placement,
     ) -> bool {
-        let file = placement.retention.get(&placement.original_id(broker));
-        partition.files(log).zip(file).is_some_and(|(files, file)| {
-            let (topic, broker, configs) =
-                (partition.topic.as_str(), (broker, file), &self.configs);
-            let retention = configs.deleting_retention((topic, Some(files)), broker, self.downtime);
-            retention.is_some() || configs.may_be_cleaned((topic, files), broker, self.downtime)
-        })
+        let settings = self.settings(&partition.topic, broker, placement);
+        partition
+            .files(log)
+            .zip(settings)
+            .is_some_and(|(files, settings)| {
+                settings
+                    .deleting_retention(Some(files), self.downtime)
+                    .is_some()
+                    || settings.may_be_cleaned(files, self.downtime)
+            })
     }
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use itertools::Itertools as _;
 use records::NodeId;
 
-use super::log::{EMPTY, Log};
+use super::log::Log;
 use super::partition::{Folder, Origin, Partition, ReplicaFiles};
 use super::partitions::Partitions;
 use super::placement::Placement;
@@ -166,7 +166,7 @@ impl Comparison<'_> {
         let placement = self.placement;
         let expires = |log| {
             self.input
-                .may_remove_records((self.partition, log), (broker, placement))
+                .may_remove_records(self.partition, log, broker, placement)
         };
         match origin {
             Origin::Unknown if !placement.brokers.contains_key(&broker) => {
@@ -245,8 +245,12 @@ impl Comparison<'_> {
     }
 
     fn lacks_committed(&self, origin: Origin) -> bool {
-        let losses = losses(self.partition, self.partition.log(origin));
-        losses.iter().any(|loss| loss.certain)
+        self.losses_under(origin).iter().any(|loss| loss.certain)
+    }
+
+    /// What is lost if the leader has the log from `origin`.
+    fn losses_under(&self, origin: Origin) -> Vec<MessageLoss> {
+        losses(self.partition, self.partition.log(origin))
     }
 
     fn can_lead(&self, broker: NodeId) -> bool {
@@ -258,7 +262,7 @@ impl Comparison<'_> {
     /// The lagging replicas that can lead only after a clean shutdown, and for which it is unknown whether they had one.
     fn replicas_needing_clean_shutdown(&self) -> Vec<NodeId> {
         let partition = self.partition;
-        let is_behind = |from| losses(partition, partition.log(from)).iter().any(has_copy);
+        let is_behind = |from| self.losses_under(from).iter().any(has_copy);
         let marker_dependent = self.initial_logs().filter(|(id, origin)| {
             self.has_elr
                 && self.input.shutdown(*id).is_unknown()
@@ -276,7 +280,6 @@ impl Comparison<'_> {
     /// after the run, because no replica with all committed records can take over an offline partition.
     fn losses_after_another_election(&self) -> Vec<MessageLoss> {
         let partition = self.partition;
-        let losses_under = |origin: Origin| losses(partition, partition.log(origin));
         let is_behind = |origin: &Origin| self.lacks_committed(*origin);
         let successors = Some(&self.successors).filter(|logs| logs.iter().all(is_behind));
         let behind = self.behind.iter();
@@ -289,7 +292,7 @@ impl Comparison<'_> {
             .chain(unclean.map(|(_, origin)| origin))
             .filter(|origin| self.leader.is_some_and(|leader| leader != *origin))
             .chain(successors.into_iter().flatten().copied())
-            .flat_map(losses_under)
+            .flat_map(|origin| self.losses_under(origin))
             .filter(has_copy)
             .map(|loss| MessageLoss {
                 certain: false,
@@ -353,7 +356,7 @@ impl Comparison<'_> {
         let Some(origin) = known.or_else(|| self.best_log_after_wipe()) else {
             return Vec::new();
         };
-        let mut result = losses(partition, partition.log(origin));
+        let mut result = self.losses_under(origin);
         // Without a leader nothing is truncated, so the records remain on every disk that was not wiped.
         let mut holders = result.iter().flat_map(|loss| &loss.held_by);
         if self.leader.is_none() && holders.any(|id| !self.placement.emptied.contains(id)) {
@@ -370,7 +373,7 @@ impl Comparison<'_> {
             result.push(MessageLoss::new(partition, Vec::new(), None, true));
         }
         if result.is_empty() && self.has_stray_in_isr {
-            result = losses(partition, &EMPTY);
+            result = self.losses_under(Origin::Empty);
             for loss in &mut result {
                 loss.certain = false;
             }

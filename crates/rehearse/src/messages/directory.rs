@@ -50,13 +50,13 @@ pub(super) fn read_directory(
     partitions: &mut BTreeMap<String, Partition>,
     anomalies: &mut FileAnomalies,
 ) {
-    let (id, checkpoints) = (node.id(), BTreeMap::new());
+    let id = node.id();
     let mut directory = DirectoryReader {
         node,
         dir,
         copies,
         recreated: BTreeSet::new(),
-        checkpoints,
+        checkpoints: BTreeMap::new(),
         anomalies,
     };
     for name in offset_checkpoint::FILE_NAMES {
@@ -124,7 +124,7 @@ impl DirectoryReader<'_> {
         name: &str,
         parse: fn(&str, &bytes::Bytes) -> Result<T, Corrupt>,
     ) -> Option<T> {
-        let file = path::join(self.dir, name);
+        let file = self.path(name);
         let result = parse(&file, &self.node.disk.peek(&file)?);
         let id = self.node.id();
         result
@@ -132,8 +132,12 @@ impl DirectoryReader<'_> {
             .ok()
     }
 
+    fn path(&self, name: &str) -> String {
+        path::join(self.dir, name)
+    }
+
     fn has_file(&self, name: &str) -> bool {
-        self.node.disk.has_entry(&path::join(self.dir, name))
+        self.node.disk.has_entry(&self.path(name))
     }
 
     fn is_clean(&self) -> bool {
@@ -141,7 +145,7 @@ impl DirectoryReader<'_> {
     }
 
     fn topic_id(&self, folder: &str) -> Option<Uuid> {
-        self.node.topic_id_in(&path::join(self.dir, folder))
+        self.node.topic_id_in(&self.path(folder))
     }
 
     fn read_delete_or_stray(
@@ -168,18 +172,26 @@ impl DirectoryReader<'_> {
                 && partition.record.replicas.contains(&id.0)
                 && seen.insert(name.to_owned())
             {
-                let [from, to] = [folder, name].map(|name| path::join(self.dir, name));
-                self.anomalies.renamed.push((id, from, to));
-                self.add_replica(partition, folder, Folder::Renamed);
+                self.add_renamed(partition, folder);
             } else {
                 self.add_stray(partition, folder, None);
             }
         }
     }
 
+    fn add_renamed(&mut self, partition: &mut Partition, folder: &str) {
+        let paths = (
+            self.node.id(),
+            self.path(folder),
+            self.path(&partition.name()),
+        );
+        self.anomalies.renamed.push(paths);
+        self.add_replica(partition, folder, Folder::Renamed);
+    }
+
     /// Adds a folder that no broker loads, and whose damage is therefore not reported.
     fn add_stray(&self, partition: &mut Partition, folder: &str, copy: Option<String>) {
-        let epochs = epochs_in(&self.node.disk, &path::join(self.dir, folder));
+        let epochs = epochs_in(&self.node.disk, &self.path(folder));
         let segments = self.segments(folder).and_then(|segments| {
             let is_whole = segments.misordered_batch.is_none() && segments.unframed_batch.is_none();
             let damage = UnknownReason::Unread(UnreadFolder::WrongHeader);
@@ -209,17 +221,15 @@ impl DirectoryReader<'_> {
             return;
         };
         if partition.record.replicas.contains(&id.0) && seen.insert(partition.name()) {
-            let [from, to] = [folder, &partition.name()].map(|name| path::join(self.dir, name));
-            self.anomalies.renamed.push((id, from, to));
-            self.add_replica(partition, folder, Folder::Renamed);
+            self.add_renamed(partition, folder);
             self.add_unloaded_copies(partition, folder);
         } else {
-            self.add_stray(partition, folder, Some(path::join(self.dir, folder)));
+            self.add_stray(partition, folder, Some(self.path(folder)));
         }
     }
 
     fn add_unloaded_copies(&self, partition: &mut Partition, folder: &str) {
-        let (id, folder) = (self.node.id(), path::join(self.dir, folder));
+        let (id, folder) = (self.node.id(), self.path(folder));
         if let Some(copy) = self.copies.unloaded_in(id, &folder) {
             partition.strays.push(self.unread_stray(Some(copy.clone())));
         }
@@ -231,7 +241,7 @@ impl DirectoryReader<'_> {
     }
 
     fn segments(&self, folder: &str) -> Result<SegmentOffsets, UnknownReason> {
-        let (id, folder) = (self.node.id(), path::join(self.dir, folder));
+        let (id, folder) = (self.node.id(), self.path(folder));
         if let Some(reason) = self.copies.unread.get(&id).and_then(|all| all.get(&folder)) {
             return Err(UnknownReason::Unread(*reason));
         }
@@ -242,7 +252,7 @@ impl DirectoryReader<'_> {
 
     fn record_anomalies(&mut self, name: &str, segments: &SegmentOffsets) {
         for file in &segments.misnamed {
-            let path = path::join(&path::join(self.dir, name), file);
+            let path = path::join(&self.path(name), file);
             let (expected, found) = if raft_log::FileKind::is_misnamed(file) {
                 ("a name that begins with an offset", raft_log::quoted(file))
             } else {
@@ -257,7 +267,7 @@ impl DirectoryReader<'_> {
         // `excess` lists the segments that end in invalid bytes. After a misordered batch, they are valid batches.
         for (file, bytes, is_last) in &segments.excess {
             if (!is_last || is_clean) && segments.misordered_batch.is_none() {
-                let path = path::join(&path::join(self.dir, name), file);
+                let path = path::join(&self.path(name), file);
                 let tail = (self.node.id(), path, *bytes);
                 self.anomalies.invalid_tails.push(tail);
             }
@@ -300,7 +310,7 @@ impl DirectoryReader<'_> {
         let (mut compacted_gaps, mut skips_offsets, mut samples) = (Vec::new(), false, Vec::new());
         let suspect_header = segments.as_ref().ok().and_then(|segments| {
             let epochs = epochs.as_deref().unwrap_or_default();
-            SuspectHeader::find(&path::join(self.dir, name), segments, epochs)
+            SuspectHeader::find(&self.path(name), segments, epochs)
         });
         if let Ok(segments) = &mut segments {
             self.record_anomalies(name, segments);

@@ -43,6 +43,15 @@ impl fmt::Display for Retention {
     }
 }
 
+/// What one broker applies to one topic: the dynamic configs, and then its `server.properties`.
+#[derive(Clone, Copy)]
+pub(super) struct TopicSettings<'a> {
+    pub(super) configs: &'a LogConfigs,
+    pub(super) topic: &'a str,
+    pub(super) broker: NodeId,
+    pub(super) file: &'a Lines,
+}
+
 /// When the input was last written to, and when its nodes start.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Downtime {
@@ -97,49 +106,6 @@ impl LogConfigs {
         self.compacted.contains(topic)
     }
 
-    pub(super) fn is_compacted_by_file(&self, topic: &str, broker: (NodeId, &Lines)) -> bool {
-        let policy = self.lookup(topic, broker, "log.cleanup.policy");
-        policy.is_some_and(|(policy, is_dynamic)| {
-            !is_dynamic && policy.to_lowercase().contains("compact")
-        })
-    }
-
-    /// Whether a setting in `file`, the `server.properties` of `broker`, compacts `replica` or expires the offsets that it holds. No
-    /// copy shows whether that setting is new.
-    pub(super) fn may_be_cleaned(
-        &self,
-        (topic, replica): (&str, &ReplicaFiles),
-        (broker, file): (NodeId, &Lines),
-        downtime: Downtime,
-    ) -> bool {
-        let is_compacted = self.is_compacted_by_file(topic, (broker, file));
-        let newest = replica
-            .timestamps
-            .map_or(downtime.from_ms, |(_, newest)| newest);
-        let minutes = file
-            .get(OFFSETS_RETENTION)
-            .and_then(|value| value.trim().parse::<i32>().ok());
-        let has_expired = minutes.is_some_and(|minutes| {
-            newest.saturating_add(i64::from(minutes) * MINUTE_MS)
-                < downtime.to_ms.saturating_add(FIRST_CHECKS_MS)
-        });
-        replica.log.has_records() && (is_compacted || topic == "__consumer_offsets" && has_expired)
-    }
-
-    /// The value of a broker's `key` for a topic, and whether it is dynamic. The key of the topic config lacks the prefix `log.`.
-    fn lookup<'a>(
-        &'a self,
-        topic: &str,
-        (broker, file): (NodeId, &'a Lines),
-        key: &str,
-    ) -> Option<(&'a String, bool)> {
-        let dynamic = self
-            .get(TOPIC, topic, key.strip_prefix("log.")?)
-            .or(self.get(BROKER, &broker.to_string(), key))
-            .or(self.get(BROKER, "", key));
-        Some((dynamic.or(file.get(key))?, dynamic.is_some()))
-    }
-
     pub(super) fn is_tiered(&self, topic: &str) -> bool {
         is_true(self.get(TOPIC, topic, "remote.storage.enable"))
     }
@@ -149,14 +115,47 @@ impl LogConfigs {
         let value = |kind, resource| self.get(kind, resource, UNCLEAN_ELECTION);
         Some(is_true(Some(value(TOPIC, topic).or(value(BROKER, ""))?)))
     }
+}
 
-    fn setting(
-        &self,
-        topic: &str,
-        broker: (NodeId, &Lines),
-        key: &'static str,
-    ) -> Option<Retention> {
-        let (value, is_dynamic) = self.lookup(topic, broker, key)?;
+impl<'a> TopicSettings<'a> {
+    pub(super) fn is_compacted_by_file(self) -> bool {
+        let policy = self.lookup("log.cleanup.policy");
+        policy.is_some_and(|(policy, is_dynamic)| {
+            !is_dynamic && policy.to_lowercase().contains("compact")
+        })
+    }
+
+    /// Whether a setting in the broker's file compacts `replica` or expires the offsets that it holds. No copy shows whether that setting
+    /// is new.
+    pub(super) fn may_be_cleaned(self, replica: &ReplicaFiles, downtime: Downtime) -> bool {
+        let is_compacted = self.is_compacted_by_file();
+        let newest = replica
+            .timestamps
+            .map_or(downtime.from_ms, |(_, newest)| newest);
+        let minutes = self
+            .file
+            .get(OFFSETS_RETENTION)
+            .and_then(|value| value.trim().parse::<i32>().ok());
+        let has_expired = minutes.is_some_and(|minutes| {
+            newest.saturating_add(i64::from(minutes) * MINUTE_MS)
+                < downtime.to_ms.saturating_add(FIRST_CHECKS_MS)
+        });
+        replica.log.has_records()
+            && (is_compacted || self.topic == "__consumer_offsets" && has_expired)
+    }
+
+    /// The value of a broker's `key` for a topic, and whether it is dynamic. The key of the topic config lacks the prefix `log.`.
+    fn lookup(self, key: &str) -> Option<(&'a String, bool)> {
+        let dynamic = self
+            .configs
+            .get(TOPIC, self.topic, key.strip_prefix("log.")?)
+            .or(self.configs.get(BROKER, &self.broker.to_string(), key))
+            .or(self.configs.get(BROKER, "", key));
+        Some((dynamic.or(self.file.get(key))?, dynamic.is_some()))
+    }
+
+    fn setting(self, key: &'static str) -> Option<Retention> {
+        let (value, is_dynamic) = self.lookup(key)?;
         Some(Retention {
             key,
             value: value.trim().parse().ok()?,
@@ -165,9 +164,9 @@ impl LogConfigs {
     }
 
     /// The retention by time, and its unit in milliseconds. `None` if the topic is only compacted.
-    fn retention_by_time(&self, topic: &str, broker: (NodeId, &Lines)) -> Option<(Retention, i64)> {
+    fn retention_by_time(self) -> Option<(Retention, i64)> {
         let is_deleted = self
-            .lookup(topic, broker, "log.cleanup.policy")
+            .lookup("log.cleanup.policy")
             .is_none_or(|(policy, _)| policy.to_lowercase().contains("delete"));
         let units = [
             ("log.retention.ms", 1),
@@ -181,27 +180,25 @@ impl LogConfigs {
         };
         let mut by_time = units
             .into_iter()
-            .filter_map(|(key, unit)| Some((self.setting(topic, broker, key)?, unit)));
+            .filter_map(|(key, unit)| Some((self.setting(key)?, unit)));
         is_deleted.then(|| by_time.next().unwrap_or((default, 60 * MINUTE_MS)))
     }
 
-    /// The retention of less than a minute that a broker's file gives every topic without a config of its own.
-    pub(super) fn short_retention(&self, broker: (NodeId, &Lines)) -> Option<Retention> {
-        let (retention, unit) = self.retention_by_time("", broker)?;
+    /// The retention in the broker's file, if it is less than a minute.
+    pub(super) fn short_retention(self) -> Option<Retention> {
+        let (retention, unit) = self.retention_by_time()?;
         let is_short = (0..MINUTE_MS).contains(&retention.value.saturating_mul(unit));
         (is_short && !retention.is_dynamic).then_some(retention)
     }
 
     /// The setting with which a broker deletes the newest records of `replica` soon after its start, or older ones that the cluster
-    /// has kept until now. `file` is the broker's `server.properties`. Without a `replica`, the broker fetches records that the
-    /// input does not show.
+    /// has kept until now. Without a `replica`, the broker fetches records that the input does not show.
     pub(super) fn deleting_retention(
-        &self,
-        (topic, replica): (&str, Option<&ReplicaFiles>),
-        (broker, file): (NodeId, &Lines),
+        self,
+        replica: Option<&ReplicaFiles>,
         downtime: Downtime,
     ) -> Option<Retention> {
-        let (by_time, unit) = self.retention_by_time(topic, (broker, file))?;
+        let (by_time, unit) = self.retention_by_time()?;
         if replica.is_some_and(|replica| !replica.log.has_records()) {
             return None;
         }
@@ -223,7 +220,7 @@ impl LogConfigs {
         // Between two checks, a log can exceed its limit by a few segments.
         let bytes = replica.and_then(|replica| replica.later_segment_bytes);
         let bytes = bytes.unwrap_or(2 * MIN_SEGMENT_BYTES);
-        self.setting(topic, (broker, file), "log.retention.bytes")
+        self.setting("log.retention.bytes")
             .filter(|limit| u64::try_from(limit.value).is_ok_and(|limit| bytes / 2 >= limit))
     }
 }

@@ -13,7 +13,6 @@ mod copy_age;
 mod directory;
 mod disks;
 mod elections;
-mod first_image;
 mod irregular;
 mod log;
 mod log_configs;

@@ -137,7 +137,7 @@ impl Partition {
             && replica.is_configured
             && replica.log.lacks_segments()
             && !self.can_be_elected_cleanly(replica.node)
-            && self.on_disk.iter().any(|other| other.log.is_intact())
+            && self.logs().any(Log::is_intact)
     }
 
     pub(super) fn name(&self) -> String {
@@ -152,6 +152,11 @@ impl Partition {
     /// Whether the node has a folder or a checkpointed high watermark of this partition.
     pub(super) fn has_files_on(&self, node: NodeId) -> bool {
         self.on_disk.iter().any(|replica| replica.node == node)
+    }
+
+    /// The logs of its replicas on the input disks.
+    pub(super) fn logs(&self) -> impl Iterator<Item = &Log> {
+        self.on_disk.iter().map(|replica| &replica.log)
     }
 
     pub(super) fn replicas(&self) -> impl Iterator<Item = NodeId> + Clone {
@@ -176,14 +181,14 @@ impl Partition {
 
     /// Whether some replica has a record, a high watermark or a leader epoch. A replica writes an epoch before its first record.
     pub(super) fn shows_records(&self) -> bool {
-        let mut logs = self.on_disk.iter().map(|replica| &replica.log);
-        logs.any(|log| log.max_known_offset() > 0 || log.has_epoch_after(-1))
+        self.logs()
+            .any(|log| log.max_known_offset() > 0 || log.has_epoch_after(-1))
     }
 
     /// Whether the files of some replica hold, or may hold, records that `log` lacks.
     pub(super) fn has_more_than(&self, log: &Log) -> bool {
-        let mut others = self.on_disk.iter().map(|other| &other.log);
-        others.any(|other| other.is_end_unknown() || other.holds_more_than(log))
+        self.logs()
+            .any(|other| other.is_end_unknown() || other.holds_more_than(log))
     }
 
     /// Whether `leader` lacks only records that were in flight when a broker stopped: they are above the high watermark, and either
@@ -304,11 +309,7 @@ impl Partition {
     /// The replicas that never received records below the high watermark of another replica. Their files do not distinguish a restored
     /// disk from a broker that was stopped early.
     pub(super) fn lagging_nodes(&self) -> impl Iterator<Item = NodeId> {
-        let committed = self
-            .on_disk
-            .iter()
-            .map(|replica| replica.log.high_watermark)
-            .max();
+        let committed = self.logs().map(|log| log.high_watermark).max();
         let lagging = self.on_disk.iter().filter(move |replica| {
             replica.folder == Folder::Present
                 && replica.log.is_known()

@@ -5,17 +5,17 @@ use std::sync::Arc;
 
 use config::{ProcessRole, ServerConfig};
 use determinism::Digest;
+use engine::observer::checkpoint_content;
 use engine::run::Run;
 use image::MetadataImage;
 use node::{BrokerState, NodeView};
-use records::NodeId;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
-use records::metadata::PartitionRecord;
+use records::metadata::{MetadataRecord, PartitionRecord};
+use records::{NodeId, Uuid};
 use releases::replication::EligibleLeadersAtAssignment;
 use scenario::action::{ClientAction, MetadataRequest};
 
 use super::comparison::Comparison;
-use super::first_image::FirstImages;
 use super::log::EMPTY;
 use super::log_configs::is_retention_key;
 use super::partition::{Origin, Partition};
@@ -116,8 +116,8 @@ impl Replication {
     pub(crate) fn is_wiped(&self, broker: NodeId, name: &str) -> bool {
         let all = &self.input.all;
         let is_restored = |index: usize| {
-            let mut logs = all[index].on_disk.iter().map(|replica| &replica.log);
-            self.origin(index, broker) != Origin::Empty || logs.all(|log| log.is_equivalent(&EMPTY))
+            self.origin(index, broker) != Origin::Empty
+                || all[index].logs().all(|log| log.is_equivalent(&EMPTY))
         };
         self.placement.emptied.contains(&broker)
             && !all
@@ -283,4 +283,41 @@ pub(crate) fn electable(record: &PartitionRecord) -> impl Iterator<Item = NodeId
 fn record_in<'a>(image: &'a MetadataImage, partition: &Partition) -> Option<&'a PartitionRecord> {
     let topic = image.topics().by_id(partition.record.topic_id)?;
     topic.partition(partition.record.partition_id)
+}
+
+/// For each broker, its start count, and whether its current process can still load an outdated first image.
+///
+/// A broker renames to `-stray` every folder that its first image does not assign to it. If it waits for a leader and then fetches a
+/// snapshot, Kafka can publish that snapshot before the later records arrive (`4.4:metadata/…/loader/MetadataLoader.java`,
+/// `stillNeedToCatchUp`). Real 4.4.0 brokers do publish it early, so a rehearsal assumes that every broker does.
+#[derive(Clone, Debug, Default)]
+struct FirstImages(BTreeMap<NodeId, (u32, bool)>);
+
+impl FirstImages {
+    /// The brokers that started without an active controller and have just fetched a snapshot, with their partitions in that snapshot.
+    fn observe(&mut self, run: &Run) -> Vec<(NodeId, BTreeSet<(Uuid, i32)>)> {
+        let brokers = run.world().machines().filter_map(|machine| {
+            let (id, node) = (machine.id(), machine.process()?);
+            let is_starting = node.broker()?.state() == BrokerState::Starting;
+            let (start_count, is_at_risk) = self.0.entry(id).or_default();
+            if std::mem::replace(start_count, machine.starts()) != machine.starts() {
+                *is_at_risk = run.active().is_none();
+            }
+            let snapshot = node
+                .fetched_snapshot()
+                .filter(|_| *is_at_risk && is_starting)?;
+            *is_at_risk = false;
+            let (_, records) = checkpoint_content(machine, snapshot);
+            let assigned = records
+                .into_iter()
+                .filter_map(|versioned| match versioned.record {
+                    MetadataRecord::Partition(partition) if partition.replicas.contains(&id.0) => {
+                        Some((partition.topic_id, partition.partition_id))
+                    }
+                    _ => None,
+                });
+            Some((id, assigned.collect()))
+        });
+        brokers.collect()
+    }
 }

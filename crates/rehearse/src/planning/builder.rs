@@ -22,7 +22,7 @@ use super::line::{Entry, PathLine, PathStep};
 use super::setup::Setup;
 use crate::command_step::named_ids;
 use crate::stored::has_files;
-use crate::{CommandStep, Plan, RollOrder, StartEvent, StartOrder, Step};
+use crate::{CommandStep, Plan, PlannedNode, RollOrder, StartEvent, StartOrder, Step};
 
 /// The most controllers that are rolled in every order.
 pub const MAX_PERMUTED_NODES: usize = 5;
@@ -91,11 +91,10 @@ pub(super) struct StepBuilder<'a> {
 impl<'a> StepBuilder<'a> {
     fn new(plan: Plan, next_configs: &'a NextConfigs, rules: &'a [Rules]) -> Built<Self> {
         let nodes = || plan.nodes.iter();
-        let controllers = nodes().filter(|node| node.is_controller());
         let blank = nodes().filter(|node| !has_files(&node.disk, ""));
         let mut builder = StepBuilder {
             nodes: plan.node_ids().collect(),
-            controllers: controllers.map(crate::PlannedNode::id).collect(),
+            controllers: plan.controllers().map(PlannedNode::id).collect(),
             next_configs,
             rules,
             node_releases: nodes().map(|node| (node.id(), node.release)).collect(),
@@ -103,7 +102,7 @@ impl<'a> StepBuilder<'a> {
                 .map(|node| (node.id(), node.config.clone()))
                 .collect(),
             pending_configs: BTreeMap::new(),
-            blank: blank.map(crate::PlannedNode::id).collect(),
+            blank: blank.map(PlannedNode::id).collect(),
             has_unknown_stops: false,
             location: None,
             checker: Checker::default(),
@@ -246,10 +245,25 @@ impl<'a> StepBuilder<'a> {
     /// Adds a step that only executes its command.
     pub(super) fn push_as_written(&mut self, step: &PathStep) -> Built {
         self.check(&step.command)?;
-        let mut command = CommandStep::new(step.command.clone());
-        command.outcome = step.outcome;
-        self.plan.steps.push(command.into());
+        self.push_command(step.command.clone()).outcome = step.outcome;
         Ok(())
+    }
+
+    /// Adds a step that begins with this command, and returns it.
+    pub(super) fn push_command(&mut self, command: impl Into<Command>) -> &mut CommandStep {
+        let step = CommandStep {
+            commands: vec![command.into()],
+            ..CommandStep::default()
+        };
+        self.plan.steps.push(step.into());
+        self.last_command_step()
+    }
+
+    pub(super) fn last_command_step(&mut self) -> &mut CommandStep {
+        let Some(Step::Command(step)) = self.plan.steps.last_mut() else {
+            unreachable!("the last step has commands");
+        };
+        step
     }
 
     /// Checks a command as a scenario with the given nodes would.
@@ -260,8 +274,10 @@ impl<'a> StepBuilder<'a> {
     }
 
     pub(super) fn check_node_exists(&self, id: NodeId) -> Built<NodeId> {
-        let exists = self.nodes.contains(&id);
-        exists.then_some(id).ok_or(PlanErrorKind::NoSuchNode(id))
+        self.nodes
+            .contains(&id)
+            .then_some(id)
+            .ok_or(PlanErrorKind::NoSuchNode(id))
     }
 
     /// The given nodes that these are, in their order. `None` if that depends on the run, as for `leader`.
@@ -275,10 +291,7 @@ impl<'a> StepBuilder<'a> {
                 }
                 NodeSelector::All => self.nodes.clone(),
                 NodeSelector::Controllers => self.controllers.clone(),
-                NodeSelector::Brokers => {
-                    let brokers = self.plan.nodes.iter().filter(|node| node.is_broker());
-                    brokers.map(crate::PlannedNode::id).collect()
-                }
+                NodeSelector::Brokers => self.plan.brokers().map(PlannedNode::id).collect(),
                 _ => {
                     is_known = false;
                     continue;

@@ -71,8 +71,7 @@ impl StepBuilder<'_> {
         } else {
             self.has_unknown_stops = true;
         }
-        let step = CommandStep::new(Command::Action(action.into()));
-        self.plan.steps.push(step.into());
+        self.push_command(Command::Action(action.into()));
         Ok(())
     }
 
@@ -121,11 +120,9 @@ impl StepBuilder<'_> {
     /// Adds the action to the last step if that has taken its nodes down, and otherwise to a new one.
     fn continue_downtime(&mut self, ids: &[NodeId], action: Action) -> &mut CommandStep {
         if !self.is_in_downtime(ids) {
-            self.plan.steps.push(CommandStep::default().into());
+            return self.push_command(Command::Action(action));
         }
-        let Some(Step::Command(step)) = self.plan.steps.last_mut() else {
-            unreachable!("the last step is a downtime");
-        };
+        let step = self.last_command_step();
         step.commands.push(Command::Action(action));
         step
     }
@@ -190,9 +187,7 @@ impl StepBuilder<'_> {
     }
 
     fn start_unknown_nodes(&mut self, nodes: Nodes, release: Option<Release>) -> Built {
-        if release.is_some() || !self.pending_configs.is_empty() {
-            return Err(PlanErrorKind::UnknownNodes);
-        }
+        self.check_unchanged(release)?;
         self.continue_downtime(&[], ProcessAction::Start(nodes, None).into());
         Ok(())
     }

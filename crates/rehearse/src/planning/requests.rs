@@ -2,32 +2,31 @@
 
 use quorum_controller::request::Execution;
 use records::Uuid;
-use scenario::action::{ClientAction, MetadataRequest, NodeSelector, RELEASE_VERSION};
+use scenario::action::{ClientAction, MetadataRequest, RELEASE_VERSION};
 use scenario::{ExpectedOutcome, Problem, Spanned, check_feature, feature_level};
 
 use super::builder::{Built, StepBuilder};
 use super::error::PlanErrorKind;
 use super::line::PathStep;
 use crate::Step;
+use crate::command_step::named_id;
 
 impl StepBuilder<'_> {
     pub(super) fn request(&mut self, request: &ClientAction, step: &PathStep) -> Built {
         request.items().iter().try_for_each(check_item)?;
-        let id = |node: &Spanned<NodeSelector>| match node.value {
-            NodeSelector::Number(id) => Some(id),
-            _ => None,
-        };
         // These steps know the effect that they must have.
         let known = match request {
             _ if step.outcome != ExpectedOutcome::Effect => None,
-            ClientAction::AddVoter(node) if let Some(id) = id(node) => {
+            ClientAction::AddVoter(node) if let Some(id) = named_id(node) => {
                 Some(Step::AddVoter(self.check_node_exists(id)?))
             }
             ClientAction::RemoveVoter {
                 node,
                 directory: None,
-            } => id(node).map(Step::RemoveVoter),
-            ClientAction::UnregisterController(node) => id(node).map(Step::UnregisterController),
+            } => named_id(node).map(Step::RemoveVoter),
+            ClientAction::UnregisterController(node) => {
+                named_id(node).map(Step::UnregisterController)
+            }
             ClientAction::Metadata(MetadataRequest::UnregisterBroker(id)) => {
                 Some(Step::UnregisterBroker(*id))
             }

@@ -10,7 +10,7 @@ use super::builder::{Built, StepBuilder};
 use super::error::PlanErrorKind;
 use super::line::PathStep;
 use crate::command_step::named_ids;
-use crate::{CommandStep, Inventory, NodeChanges, RollOrder, StartOrder, Step};
+use crate::{Inventory, NodeChanges, RollOrder, StartOrder, Step};
 
 /// The selector, if there is only one.
 pub(super) fn only(nodes: &Nodes) -> Option<NodeSelector> {
@@ -40,9 +40,8 @@ impl StepBuilder<'_> {
                 self.roll_group(roll, &ids)?;
             }
             _ if roll.is_leader_last => {
-                let mut step = CommandStep::new(Timing::Roll(roll.clone()).into());
-                step.changes = self.take_changes(&ids, roll.release);
-                self.plan.steps.push(step.into());
+                let changes = self.take_changes(&ids, roll.release);
+                self.push_command(Timing::Roll(roll.clone())).changes = changes;
             }
             _ => self.roll_in_order(ids, roll.release),
         }
@@ -89,16 +88,16 @@ impl StepBuilder<'_> {
         let mut ids = self.nodes.clone();
         ids.retain(|id| !self.controllers.contains(id));
         let changes = self.take_changes(&ids, roll.release);
-        self.plan.steps.push(match roll.release {
-            Some(release) if changes.configs.is_empty() => Step::RollBrokers(release),
+        match roll.release {
+            Some(release) if changes.configs.is_empty() => {
+                self.plan.steps.push(Step::RollBrokers(release));
+            }
             _ => {
                 let mut roll = roll.clone();
                 roll.nodes.0[0].value = NodeSelector::Brokers;
-                let mut step = CommandStep::new(Timing::Roll(roll).into());
-                step.changes.configs = changes.configs;
-                step.into()
+                self.push_command(Timing::Roll(roll)).changes.configs = changes.configs;
             }
-        });
+        }
     }
 
     /// Rolls the controllers, or the nodes of a list, each to its own release.
@@ -170,13 +169,15 @@ impl StepBuilder<'_> {
         }
     }
 
-    /// The checks of the files need to know which release and which configuration each node has after each step.
+    /// Refuses changes for nodes that only the runs select. The checks of the files need to know which release and which configuration
+    /// each node has after each step.
+    pub(super) fn check_unchanged(&self, release: Option<Release>) -> Built {
+        (release.is_none() && self.pending_configs.is_empty()).ok_or(PlanErrorKind::UnknownNodes)
+    }
+
     fn restart_unknown_nodes(&mut self, command: Timing, release: Option<Release>) -> Built {
-        if release.is_some() || !self.pending_configs.is_empty() {
-            return Err(PlanErrorKind::UnknownNodes);
-        }
-        let step = CommandStep::new(command.into());
-        self.plan.steps.push(step.into());
+        self.check_unchanged(release)?;
+        self.push_command(command);
         Ok(())
     }
 }

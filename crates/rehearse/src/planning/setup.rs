@@ -11,7 +11,7 @@ use scenario::action::{
 use scenario::{Action, Command};
 
 use super::line::{Entry, PathLine};
-use crate::command_step::named_ids;
+use crate::command_step::{named_id, named_ids};
 
 /// How a new cluster is formatted, and the nodes that it must begin without.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -47,7 +47,7 @@ impl Setup {
             ..Setup::default()
         };
         let mut initial = BTreeSet::new();
-        let id_of = |node: &scenario::Spanned<NodeSelector>| named_ids(&Nodes(vec![node.clone()]));
+        let id_of = |node| Vec::from_iter(named_id(node));
         for command in steps.iter().filter_map(command) {
             let (set, ids) = match (command, command.client_action()) {
                 (_, Some(ClientAction::RemoveVoter { node, .. })) => (None, id_of(node)),

@@ -16,7 +16,9 @@ use crate::messages::{
 };
 use crate::stored::meta_properties_in;
 use crate::text::{partition_list, truncated_list};
-use crate::verdict::{Inputs, Problem, ProblemKind, Status, Verdict, named_brokers};
+use crate::verdict::{
+    Inputs, Problem, ProblemKind, Status, Verdict, named_brokers, observers_finding,
+};
 
 /// Returns the findings, and whether all nodes have the same undamaged log. `baseline` summarizes the runs without any repair.
 pub(super) fn collect(
@@ -87,7 +89,7 @@ pub(super) fn collect(
     findings.extend_from_slice(&inputs.next_restart.warnings);
     // This finding proposes to add the observers as voters. That would not repair a broken cluster, so it is not offered for one.
     if verdict.status() < Status::Unhealthy {
-        findings.extend(inputs.observers_finding(plan, results));
+        findings.extend(observers_finding(inputs, plan, results));
     }
     (findings, logs_agree)
 }

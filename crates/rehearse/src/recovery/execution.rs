@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use config::ServerConfig;
-use determinism::Time;
 use engine::run::Run;
 use quorum_controller::request::ElectionKind;
 use records::NodeId;
@@ -13,13 +12,15 @@ use scenario::action::{ClientAction, MetadataRequest};
 use super::schedule::Schedule;
 use super::step::{Condition, ProcedureStep};
 use crate::configs::{Lines, node_config, set_line};
+use crate::diagnose::{RecoveryProcedure, Trial};
 use crate::facts::{has_running_leader, partition_in, serving_brokers};
+use crate::messages::Placement;
 use crate::plan::{Edit, Plan, StartEvent, StartOrder};
 use crate::plan_runner::PlanRunner;
-use crate::quiet::time_to_register;
-use crate::run::rehearse_with_operator;
+use crate::run::run_phases;
 use crate::stored::snapshot_end_in;
-use crate::{Inventory, Rehearsal};
+use crate::verdict::Inputs;
+use crate::{Inventory, Rehearsal, RunResults};
 
 struct Execution<'a, 'b> {
     runner: &'a mut PlanRunner<'b>,
@@ -41,23 +42,23 @@ pub(super) fn run_once(
     plan: &Plan,
     running: &[NodeId],
 ) -> Rehearsal {
-    rehearse_with_operator(plan, inventory, schedule.placement.clone(), &|runner| {
-        execute(runner, running, &schedule.steps)
-    })
+    let operator = |runner: &mut PlanRunner<'_>| execute(runner, running, &schedule.steps);
+    run_phases(
+        PlanRunner::new(plan),
+        inventory,
+        schedule.placement.clone(),
+        Some(&operator),
+    )
 }
 
 /// Brings up the running nodes of the plan and `running`, and executes the steps until one fails. Returns whether all succeeded.
-pub(super) fn execute(
-    runner: &mut PlanRunner<'_>,
-    running: &[NodeId],
-    steps: &[ProcedureStep],
-) -> bool {
+fn execute(runner: &mut PlanRunner<'_>, running: &[NodeId], steps: &[ProcedureStep]) -> bool {
     let plan = runner.plan;
     let mut others = running.to_vec();
     let resumed = runner.resume_running_nodes();
     others.retain(|id| !resumed.contains(id));
     if !running.is_empty() || !resumed.is_empty() {
-        runner.start(&others, &StartOrder::default());
+        runner.start(&others);
         runner.settle();
     }
     let servers = plan.servers();
@@ -92,7 +93,7 @@ impl Execution<'_, '_> {
             ProcedureStep::StartAgain(id) => {
                 let (id, limit) = (self.plan.renumbered(*id), self.plan.wait_limit());
                 self.runner.run_until(limit, |run| !run.is_up(id));
-                self.runner.start(&[id], &StartOrder::default());
+                self.runner.start(&[id]);
             }
             ProcedureStep::Wait(condition, ids) => {
                 return self.wait(*condition, &self.renumbered(ids));
@@ -131,7 +132,7 @@ impl Execution<'_, '_> {
             unlisted.retain(|event| !events.contains(event));
             events.extend(unlisted);
         }
-        self.runner.start(&ids, &order);
+        self.runner.start_in_order(&ids, &order);
         Some(())
     }
 
@@ -178,15 +179,13 @@ impl Execution<'_, '_> {
             self.runner.settle();
             // Odd seeds simulate a slow operator, so that the controller fences the brokers that are still down.
             if condition == Condition::Leader && self.plan.seed % 2 == 1 {
-                let fencing_time = time_to_register(self.runner.run()).unwrap_or(Time::ZERO);
-                self.runner.run_until(fencing_time, |_| false);
+                self.runner.run_until(self.runner.fencing_time(), |_| false);
                 self.runner.settle();
             }
             return holds(self.runner.run());
         }
-        let fencing_time = time_to_register(self.runner.run()).unwrap_or(Time::ZERO);
-        self.runner
-            .run_until(self.plan.wait_limit() + fencing_time, holds)
+        let limit = self.plan.wait_limit() + self.runner.fencing_time();
+        self.runner.run_until(limit, holds)
     }
 }
 
@@ -201,4 +200,42 @@ fn snapshot_end(run: &Run, id: NodeId) -> i64 {
     machine.map_or(0, |machine| {
         snapshot_end_in(machine.disk(), machine.partition_dir())
     })
+}
+
+/// Executes the steps with each seed until one step fails. The inputs need not be those from which the procedure was derived. A node
+/// that no step starts is running from the beginning.
+///
+/// # Panics
+/// If a step refers to a node that is neither in the input nor created by a step.
+pub fn replay(inputs: &Inputs, steps: &[ProcedureStep], seed_count: u64) -> Trial {
+    let (mut procedure, mut abandoned_brokers) =
+        (RecoveryProcedure::default(), Vec::<NodeId>::new());
+    let mut running: Vec<NodeId> = inputs.plans[0].node_ids().collect();
+    for step in steps {
+        match step {
+            ProcedureStep::Edit(edit) => procedure.edits.push(edit.clone()),
+            ProcedureStep::Create(node) => procedure.created.push(node.clone()),
+            ProcedureStep::Request(request) => procedure.steps.push(request.clone()),
+            ProcedureStep::GiveUp(ids) => abandoned_brokers.extend(ids),
+            ProcedureStep::Start(releases) => running.retain(|id| !releases.contains_key(id)),
+            _ => {}
+        }
+    }
+    let mut plan = procedure.applied_to(&inputs.plans[0]);
+    plan.keep_running(&inputs.plans[0], &running);
+    let mut placement = Placement::of(&plan);
+    placement.emptied.extend(abandoned_brokers);
+    placement.has_start_order = steps
+        .iter()
+        .any(|step| matches!(step, ProcedureStep::Wait(Condition::Fenced, _)));
+    let operator = |runner: &mut PlanRunner<'_>| execute(runner, &running, steps);
+    Trial::of(&RunResults::of((0..seed_count).map(|index| {
+        let plan = plan.with_seed(plan.seed.wrapping_add(index));
+        run_phases(
+            PlanRunner::new(&plan),
+            &inputs.inventory,
+            placement.clone(),
+            Some(&operator),
+        )
+    })))
 }

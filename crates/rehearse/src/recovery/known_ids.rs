@@ -31,7 +31,7 @@ fn ids_in(content: &bytes::Bytes) -> Vec<String> {
 impl KnownIds {
     /// `facts` has one entry for each node of the plan, in the same order.
     pub(super) fn of(inputs: &Inputs, facts: &[NodeFacts]) -> Self {
-        let in_memory = inputs.nodes_with(|node| node.is_formatted_in_memory);
+        let in_memory = inputs.formatted_in_memory();
         let mut ids = BTreeSet::from([UNKNOWN_CLUSTER_ID.to_owned()]);
         let (mut in_files, mut voters) = (BTreeSet::new(), BTreeSet::new());
         let nodes = inputs.plans[0].nodes.iter().zip(facts);
@@ -41,8 +41,7 @@ impl KnownIds {
                 .files_in("")
                 .filter(|file| file_name(file.name) == FILE_NAME);
             in_files.extend(files.flat_map(|file| ids_in(&file.content())));
-            let listed = facts.voters.iter().flat_map(|(_, voters)| voters);
-            voters.extend(listed.map(|voter| voter.voter_directory_id));
+            voters.extend(facts.stored_voters().map(|voter| voter.voter_directory_id));
         }
         let (inventory, mut registered) = (&inputs.inventory, BTreeMap::new());
         for (node, known) in &inventory.registered_directories {

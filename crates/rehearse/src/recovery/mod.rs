@@ -9,7 +9,6 @@ mod evidence;
 mod execution;
 mod known_ids;
 mod rejection;
-mod replay;
 mod report;
 mod runner;
 mod schedule;
@@ -25,9 +24,9 @@ use engine::describe::{counted, nodes};
 use invariants::Violation;
 use records::NodeId;
 
+pub use self::execution::replay;
 use self::known_ids::KnownIds;
 pub use self::rejection::{RejectedProcedure, Rejection};
-pub use self::replay::replay;
 pub use self::runner::{Runner, Sequential};
 pub use self::script::{Action, Deployment, Instruction, Setting, Syntax};
 use self::search::{Search, VerifiedProcedure, is_healthy};
@@ -136,8 +135,7 @@ impl<'a> Diagnosis<'a> {
             });
         }
         let offered = |candidate| Procedure::of(candidate, &search, &verdict, commands);
-        let procedures = verified.iter().map(offered);
-        let procedures: Vec<Procedure> = procedures.collect();
+        let procedures: Vec<Procedure> = verified.iter().map(offered).collect();
         let mut occurred = verdict.occurring_names();
         let bugs = procedures.iter().flat_map(Procedure::known_bugs);
         occurred.extend(bugs.map(str::to_owned));
@@ -197,8 +195,11 @@ impl<'a> Diagnosis<'a> {
         let mut parts = Vec::new();
         for facts in &self.facts {
             let id = facts.node;
-            let files = self.verdict.corrupt_files();
-            let mut files = files.filter(|file| file.node == id).peekable();
+            let mut files = self
+                .verdict
+                .corrupt_files()
+                .filter(|file| file.node == id)
+                .peekable();
             if files.peek().is_none() {
                 continue;
             }
@@ -391,13 +392,13 @@ impl Procedure {
 /// Describes the final leaders, as in `node 2 leads in 32 of 32 seeds`.
 fn describe_leaders(trial: &Trial) -> String {
     let (all, with_leader) = (trial.runs, trial.led_by.values().sum::<usize>());
-    let ids: Vec<String> = trial.led_by.keys().map(ToString::to_string).collect();
+    let ids = Vec::from_iter(trial.led_by.keys());
     match ids.split_last() {
         None => format!("no node leads in any of {all} seeds"),
         Some((leader, [])) => format!("node {leader} leads in {with_leader} of {all} seeds"),
         Some((last, others)) => format!(
             "node {} or {last} leads in {with_leader} of {all} seeds",
-            others.join(", ")
+            itertools::join(others, ", ")
         ),
     }
 }

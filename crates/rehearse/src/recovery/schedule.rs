@@ -56,7 +56,8 @@ impl Schedule {
     pub(super) fn of(
         inputs: &Inputs,
         procedure: &RecoveryProcedure,
-        (delay, running): (BrokerDelay, RunningNodes),
+        delay: BrokerDelay,
+        running: RunningNodes,
     ) -> Option<Self> {
         let original_plan = &inputs.plans[0];
         let keeps_stopped = procedure
@@ -101,10 +102,7 @@ impl Schedule {
             releases,
         };
         schedule.add_edits(procedure);
-        let late = schedule.brokers_that_need_a_leader(inputs);
-        // Nodes that share an old voter set could elect a leader of their own if they started together.
-        let is_one_by_one = inputs.check.faults.iter().any(Finding::allows_two_quorums);
-        schedule.start_all(procedure, delay, (&late, is_one_by_one))?;
+        schedule.start_all(inputs, procedure, delay)?;
         for step in &procedure.steps {
             schedule.add_request(procedure, step);
         }
@@ -136,7 +134,7 @@ impl Schedule {
 
     /// Starts these nodes again after their first start. They have the ids with which they run.
     pub(super) fn start_twice(&mut self, ids: &[NodeId]) {
-        let originals = self.releases.keys().copied();
+        let originals = self.servers.keys().copied();
         for id in originals.filter(|id| ids.contains(&self.plan.renumbered(*id))) {
             let is_start = |step: &ProcedureStep| matches!(step, ProcedureStep::Start(nodes) if nodes.contains_key(&id));
             if let Some(index) = self.steps.iter().position(is_start) {
@@ -186,6 +184,11 @@ impl Schedule {
         later.flat_map(|stage| stage.brokers.clone()).collect()
     }
 
+    /// The ids of all nodes before the edits, in ascending order.
+    fn ids(&self) -> impl Iterator<Item = NodeId> {
+        self.servers.keys().copied()
+    }
+
     fn has_role(&self, id: NodeId, role: ProcessRole) -> bool {
         self.servers
             .get(&id)
@@ -228,17 +231,21 @@ impl Schedule {
                 .chain(inventory.brokers())
                 .any(|id| self.servers.values().all(|server| server.node_id != id))
         };
-        let ids = self.servers.keys().copied();
-        ids.filter(|id| is_at_risk(id) && lacks_node()).collect()
+        self.ids()
+            .filter(|id| is_at_risk(id) && lacks_node())
+            .collect()
     }
 
     /// Adds the starts, waits and elections of all stages. `None` if `delay` is `AsController` but no delayed broker is a controller.
     fn start_all(
         &mut self,
+        inputs: &Inputs,
         procedure: &RecoveryProcedure,
         delay: BrokerDelay,
-        (late, is_one_by_one): (&[NodeId], bool),
     ) -> Option<()> {
+        let late = self.brokers_that_need_a_leader(inputs);
+        // Nodes that share an old voter set could elect a leader of their own if they started together.
+        let is_one_by_one = inputs.check.faults.iter().any(Finding::allows_two_quorums);
         let waiting = self.delayed_brokers(0);
         let is_last =
             |id: &NodeId| late.contains(id) || procedure.edits.contains(&Edit::StartLast(*id));
@@ -256,9 +263,7 @@ impl Schedule {
             self.set_roles(*id, false);
         }
         let early = self
-            .releases
-            .keys()
-            .copied()
+            .ids()
             .filter(|id| !waiting.contains(id) || voting.contains(id));
         let (last, first): (Vec<NodeId>, Vec<NodeId>) = early.partition(is_last);
         self.start(first);
@@ -313,8 +318,9 @@ impl Schedule {
         let last_step = self.steps.last();
         let awaits_leader = matches!(last_step, Some(ProcedureStep::Wait(Condition::Leader, _)));
         if !leaderless.is_empty() || awaits_leader {
-            let all = self.servers.keys().copied();
-            let brokers = all.filter(|id| self.has_role(*id, ProcessRole::Broker));
+            let brokers = self
+                .ids()
+                .filter(|id| self.has_role(*id, ProcessRole::Broker));
             self.wait_for_brokers(brokers.collect());
         }
         self.elect(leaderless);
@@ -361,7 +367,7 @@ impl Schedule {
         }
         self.steps.push(ProcedureStep::Request(step.clone()));
         if matches!(step, Step::UpdateFeature { feature, .. } if feature == METADATA_VERSION) {
-            let all = self.releases.keys().copied().collect();
+            let all = self.ids().collect();
             self.steps
                 .push(ProcedureStep::Wait(Condition::Checkpoint, all));
         }
@@ -369,7 +375,7 @@ impl Schedule {
 
     /// Adds a restart of all nodes, which reverts the settings that the procedure needed only temporarily.
     fn restart(&mut self, procedure: &RecoveryProcedure, changes: &NodeChanges) {
-        let all: Vec<NodeId> = self.releases.keys().copied().collect();
+        let all: Vec<NodeId> = self.ids().collect();
         self.steps.push(ProcedureStep::Stop(all.clone()));
         for edit in &procedure.edits {
             if let Edit::Set { node, key, value } = edit

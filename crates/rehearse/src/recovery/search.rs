@@ -14,6 +14,7 @@ use super::step::{BackupScope, ProcedureStep};
 use super::violations::KnownViolations;
 use crate::config_override::Overrides;
 use crate::diagnose::{Finding, ProcedureKind, RecoveryProcedure, Trial};
+use crate::lists::find_or_push;
 use crate::verdict::Inputs;
 use crate::{Edit, Plan, RunResults};
 
@@ -238,8 +239,8 @@ impl Search<'_> {
 
     pub(super) fn title(&self, candidate: &VerifiedProcedure) -> String {
         let procedure = self.known_ids.with_registered_ids(&candidate.procedure);
-        let mut parts =
-            Vec::from_iter(Some(procedure.title.clone()).filter(|title| !title.is_empty()));
+        let mut parts = vec![procedure.title.clone()];
+        parts.retain(|title| !title.is_empty());
         let unchanged = self.unchanged_running_nodes(&procedure);
         if !unchanged.is_empty() {
             parts.push(format!("that changes nothing on {}", nodes(&unchanged)));
@@ -260,13 +261,12 @@ impl Search<'_> {
         let is_safe = is_harmless(trial) && (keeps_running || !schedule.has_stages());
         let others: Vec<NodeId> = all().filter(|id| !affected.contains(id)).collect();
         let is_unharmed = |results: RunResults| {
-            let (runs, mut known) = (
-                (schedule, &schedule.plan, &*others),
-                KnownViolations::default(),
-            );
+            let mut known = KnownViolations::default();
             is_healthy(&results)
                 && is_harmless(&Trial::of(&results))
-                && known.add(self.inputs, runs, &results).is_ok()
+                && known
+                    .add(self.inputs, schedule, &schedule.plan, &others, &results)
+                    .is_ok()
                 && known.rejection().is_none()
         };
         // For the nodes that are known to run, the search has decided that already.
@@ -334,7 +334,7 @@ impl Search<'_> {
             }
         }
         // A part that undid a dropped one has nothing left to do.
-        let mut plan = self.inputs.plans[0].clone();
+        let mut plan = self.plan().clone();
         parts.retain(|part| {
             let is_needed = !part.restates(&plan);
             plan = part.applied_to(&plan);
@@ -366,8 +366,9 @@ impl Search<'_> {
         candidates.into_iter().find_map(|(finding, procedure)| {
             let all = combine(&[parts, std::slice::from_ref(procedure)].concat());
             // All nodes start, in any order, so that each shows its next fault.
-            let variant = (BrokerDelay::Stopped, RunningNodes::Stopped);
-            let plan = self.schedule(&all, variant)?.plan;
+            let plan = self
+                .schedule(&all, BrokerDelay::Stopped, RunningNodes::Stopped)?
+                .plan;
             let mut findings_after = self.faults_after(&plan)?;
             let run = |_| crate::rehearse_against(&plan, &self.inputs.inventory);
             let results = self.runner.run(1, &run)?;
@@ -410,17 +411,13 @@ fn prefer(verified: &mut Vec<VerifiedProcedure>, is_better: impl Fn(&VerifiedPro
 }
 
 fn distinct<'a>(procedures: impl Iterator<Item = &'a RecoveryProcedure>) -> Vec<RecoveryProcedure> {
-    let mut distinct: Vec<RecoveryProcedure> = Vec::new();
+    let mut distinct = Vec::new();
     for procedure in procedures {
-        let is_same = |known: &RecoveryProcedure| {
-            (&known.edits, known.first, &known.steps)
-                == (&procedure.edits, procedure.first, &procedure.steps)
-        };
-        if !distinct.iter().any(is_same) {
-            distinct.push(procedure.clone());
-        }
+        find_or_push(&mut distinct, procedure, |known, new| {
+            (&known.edits, known.first, &known.steps) == (&new.edits, new.first, &new.steps)
+        });
     }
-    distinct
+    distinct.into_iter().cloned().collect()
 }
 
 /// Combines procedures. The empty procedure, which only orders the starts, is implied by every other.

@@ -87,15 +87,18 @@ impl Search<'_> {
     pub(super) fn schedule(
         &self,
         procedure: &RecoveryProcedure,
-        variant: (BrokerDelay, RunningNodes),
+        delay: BrokerDelay,
+        running: RunningNodes,
     ) -> Option<Schedule> {
         let mut with_ids = self.known_ids.with_registered_ids(procedure);
         let unchanged = self.unchanged_running_nodes(procedure);
         with_ids
             .edits
             .retain(|edit| !edit.nodes().iter().any(|id| unchanged.contains(id)));
-        Schedule::of(self.inputs, &with_ids, variant)
-            .filter(|_| self.known_ids.has_all_ids_for(procedure))
+        let schedule = Schedule::of(self.inputs, &with_ids, delay, running)?;
+        self.known_ids
+            .has_all_ids_for(procedure)
+            .then_some(schedule)
     }
 
     /// Returns the first variant of the procedure that destroys nothing, or else the one that loses least. Running nodes keep running
@@ -109,7 +112,7 @@ impl Search<'_> {
         let mut best = Err(Rejection::Impossible);
         for running in [RunningNodes::Kept, RunningNodes::Stopped] {
             for delay in [BrokerDelay::Stopped, BrokerDelay::AsController] {
-                let Some(mut schedule) = self.schedule(procedure, (delay, running)) else {
+                let Some(mut schedule) = self.schedule(procedure, delay, running) else {
                     break;
                 };
                 // Both delays have the same edits.
@@ -153,13 +156,13 @@ impl Search<'_> {
         }
         let mut trial = Trial::of(&results);
         let mut violations = KnownViolations::default();
-        violations.add(self.inputs, (schedule, &schedule.plan, &[]), &results)?;
+        violations.add(self.inputs, schedule, &schedule.plan, &[], &results)?;
         if !self.logs_agree && !trial.loses_metadata() {
             for Plan { order, .. } in procedure.with_each_majority_first(self.plan()) {
                 let mut plan = schedule.plan.clone();
                 plan.order = order;
                 let run = run(&plan, 1)?;
-                violations.add(self.inputs, (schedule, &plan, &[]), &run)?;
+                violations.add(self.inputs, schedule, &plan, &[], &run)?;
                 let majority_trial = Trial::of(&run);
                 if majority_trial.always_has_leader() || majority_trial.loses_metadata() {
                     results.groups.extend(run.groups);
@@ -195,8 +198,7 @@ impl Search<'_> {
     ) -> Option<RunResults> {
         let inventory = &self.inputs.inventory;
         self.runner.run(seed_count.min(self.seed_count), &|index| {
-            let mut plan = plan.clone();
-            plan.seed = plan.seed.wrapping_add(index);
+            let plan = plan.with_seed(plan.seed.wrapping_add(index));
             run_once(inventory, schedule, &plan, running)
         })
     }

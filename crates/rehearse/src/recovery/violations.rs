@@ -33,7 +33,9 @@ impl KnownViolations {
     pub(super) fn add(
         &mut self,
         inputs: &Inputs,
-        (schedule, plan, running): (&Schedule, &Plan, &[records::NodeId]),
+        schedule: &Schedule,
+        plan: &Plan,
+        running: &[records::NodeId],
         results: &RunResults,
     ) -> Result<(), Rejection> {
         let rerun = |plan: &Plan| run_once(&inputs.inventory, schedule, plan, running);
@@ -50,7 +52,7 @@ impl KnownViolations {
                     || is_damage(violation)
                     || lacks_version && violation.breach.symptom() == Symptom::ActiveWithoutVersion)
             });
-            let all = Causes::of_each(&inputs.accepted, (plan, &rerun), run, &violations);
+            let all = Causes::of_each(&inputs.accepted, plan, rerun, run, &violations);
             for (violation, causes) in violations.iter().zip(all) {
                 if !causes.are_known() {
                     return Err(Rejection::Violation(violation.id));
@@ -95,8 +97,9 @@ fn is_announced_loss(losses: &[&Loss], breach: &Breach) -> bool {
     else {
         return false;
     };
-    let mut losses = losses.iter();
-    losses.any(|loss| (loss.offsets.0..=loss.offsets.1).contains(&offset) && loss.epoch == epoch)
+    losses
+        .iter()
+        .any(|loss| covers(loss, offset) && loss.epoch == epoch)
 }
 
 /// Whether the violation is that a given record precedes every metadata.version. No procedure that keeps the record can change that.
@@ -104,10 +107,11 @@ fn is_given_damage(inputs: &Inputs, losses: &[&Loss], breach: &Breach) -> bool {
     let Breach::RecordBeforeVersion { offset, .. } = *breach else {
         return false;
     };
-    let is_lost = losses
-        .iter()
-        .any(|loss| (loss.offsets.0..=loss.offsets.1).contains(&offset));
-    !is_lost && inputs.inventory.has_record_at(offset)
+    !losses.iter().any(|loss| covers(loss, offset)) && inputs.inventory.has_record_at(offset)
+}
+
+fn covers(loss: &Loss, offset: i64) -> bool {
+    (loss.offsets.0..=loss.offsets.1).contains(&offset)
 }
 
 #[cfg(test)]

@@ -3,8 +3,9 @@
 use itertools::join;
 use records::NodeId;
 
+use super::Inputs;
 use crate::lists::agreeing;
-use crate::{Availability, OldBroker, level_name};
+use crate::{Availability, OldBroker, PlannedNode, Step, level_name};
 
 /// The partitions that are offline or below `min.insync.replicas` during one period of a step.
 #[derive(Clone, Debug, PartialEq)]
@@ -106,4 +107,22 @@ pub(super) fn describe_old_brokers(feature: &str, group: &[OldBroker]) -> String
         named_brokers(&ids),
         level_name(feature, group[0].max_level)
     )
+}
+
+/// The indexes of the broker rolls with nothing left to do: all brokers are combined nodes, which an earlier step has upgraded.
+pub(crate) fn finished_broker_rolls(inputs: &Inputs) -> Vec<usize> {
+    let (plan, registered) = (&inputs.plans[0], inputs.inventory.brokers());
+    let are_combined = inputs.has_broker()
+        && plan.brokers().all(PlannedNode::is_controller)
+        && registered.iter().all(|id| inputs.has_node(*id));
+    let is_finished = |index: &usize| {
+        let release = plan.steps[*index].broker_release();
+        let has_release = |node| plan.starts(node).nth(*index).map(|(_, own)| own) == release;
+        let restarts = |step: &Step| step.node_changes().is_some();
+        are_combined
+            && release.is_some()
+            && plan.steps[..*index].iter().any(restarts)
+            && plan.brokers().all(has_release)
+    };
+    (0..plan.steps.len()).filter(is_finished).collect()
 }

@@ -22,7 +22,7 @@ pub enum MetadataState {
 #[derive(Clone, Debug)]
 pub(crate) struct Claim {
     /// The logs and metadata images whose contents must survive, each with the result of its check.
-    pub(crate) obligations: Vec<Obligation>,
+    pub(super) obligations: Vec<Obligation>,
     pub(crate) metadata: MetadataState,
     /// The most serious reason why one of `obligations` could not be verified.
     uncertainty: Option<Uncertainty>,
@@ -98,7 +98,7 @@ impl Claim {
             .filter(|uncertainty| *uncertainty > Uncertainty::NoContent)
     }
 
-    pub(crate) fn keeps_everything(&self) -> bool {
+    fn keeps_everything(&self) -> bool {
         (self.metadata, self.messages) == (MetadataState::Kept, MessageState::Kept)
     }
 

@@ -1,4 +1,4 @@
-//! Derives the result, the known bugs and the exit status of a verdict from its problems.
+//! Decides which problems the user has accepted, and derives the result, the known bugs and the exit status of a verdict from them.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,9 @@ use engine::judge::{
     Acceptance, Batch, Conclusion, Doubt, FailureKey, KnownBugsHit, RunKind, RunResult,
 };
 
-use super::{Accepted, Problem, ProblemKind as Kind, Requirement, Status, Verdict};
+use super::accepted::{LEFTOVER_TICKET, STATIC_QUORUM_TICKET, warning_name};
+use super::{Problem, ProblemKind as Kind, Requirement, Status, Verdict};
+use crate::config_override;
 use crate::diagnose::Assumption;
 
 impl Kind {
@@ -21,9 +23,7 @@ impl Kind {
     fn doubt(&self) -> Option<Doubt> {
         match self {
             Self::UnusedChange(id) => Some(Doubt::NoEffect(id.clone())),
-            Self::NothingToCheck(requirement) => {
-                Some(Doubt::Open(super::status::nothing_to_check(*requirement)))
-            }
+            Self::NothingToCheck(requirement) => Some(Doubt::Open(requirement.nothing_to_check())),
             _ if self.prevents_verdict() => Some(Doubt::Open(self.details().concat())),
             _ => None,
         }
@@ -32,6 +32,56 @@ impl Kind {
     /// Whether not even a failure answers the user's question. Other assumptions favour the cluster, so it fails without them too.
     fn voids_failures(&self) -> bool {
         matches!(self, Self::Assumption(Assumption::Stopped { .. }))
+    }
+
+    /// The name with which `--accept` takes this problem. `None` for what is no problem, for a violation, whose known bugs have the
+    /// names, and for what cannot be accepted.
+    ///
+    /// Where one kind can be a warning or a failure, the names differ, so that accepting the former does not hide the latter.
+    pub fn accept_name(&self) -> Option<String> {
+        let is_warning = self.status() == Status::Warning;
+        let name = match self {
+            _ if self.status() == Status::Passed || self.prevents_verdict() => return None,
+            Self::Violation(_) | Self::Unmet(..) | Self::Interrupted | Self::FailedLine(_) => {
+                return None;
+            }
+            _ if let Some(bug) = self.known_bug() => bug,
+            Self::Fault(finding) => finding.cause.name(),
+            Self::Irregularity(finding) => match finding.harm() {
+                Some(harm) => harm,
+                None => return Some(warning_name(finding.cause)),
+            },
+            Self::OverriddenConfigs { .. } if is_warning => "min-isr-raised",
+            Self::OverriddenConfigs { .. } => config_override::KIND,
+            Self::NoVolume { .. } if !is_warning => "replaced-container",
+            Self::Partitions(_) if !is_warning => "partitions-stay-unavailable",
+            Self::FencedBrokers { .. } if !is_warning => "broker-outage",
+            Self::Leftover(it) if !is_warning && !it.is_absent_voter() => "blocking-registration",
+            _ => self.name(),
+        };
+        Some(name.to_owned())
+    }
+
+    /// The known bug that this problem predicts. Those of a violation are found by [`super::Causes`].
+    pub(crate) fn known_bug(&self) -> Option<&'static str> {
+        match self {
+            Self::Fault(finding) | Self::Irregularity(finding) => finding.known_bug(),
+            Self::Stranded(partitions) => partitions.known_bug(),
+            _ => None,
+        }
+    }
+
+    /// Every name that accepts the problem. For a warning, that includes the ticket of Kafka that describes it.
+    fn accepting_names(&self) -> impl Iterator<Item = String> {
+        let ticket = match self {
+            _ if self.status() != Status::Warning => None,
+            Self::DynamicQuorum { .. } => Some(STATIC_QUORUM_TICKET),
+            Self::Leftover(_) => Some(LEFTOVER_TICKET),
+            _ => None,
+        };
+        self.accept_name()
+            .into_iter()
+            .chain(ticket.map(str::to_owned))
     }
 }
 
@@ -101,6 +151,16 @@ impl Verdict<'_> {
             (_, Some(_)) => RunResult::KnownBug,
             _ if problem.is_accepted => RunResult::AsExpected,
             _ => RunResult::Failed,
+        }
+    }
+
+    pub(super) fn is_accepted(&self, kind: &Kind) -> bool {
+        match kind.known_bug() {
+            Some(bug) => self.acceptance(bug).is_accepted(),
+            None if matches!(kind, Kind::KnownBug(..)) => true,
+            None => kind
+                .accepting_names()
+                .any(|name| self.accepted.has_name(&name)),
         }
     }
 
@@ -176,7 +236,7 @@ impl Verdict<'_> {
 
     /// Every name that would accept something in this verdict.
     pub(crate) fn occurring_names(&self) -> BTreeSet<String> {
-        let names = self.kinds().flat_map(Accepted::names_of);
+        let names = self.kinds().flat_map(Kind::accepting_names);
         let bugs = self.attribution.known_bugs.iter();
         names.chain(bugs.map(|(name, _)| name.to_owned())).collect()
     }

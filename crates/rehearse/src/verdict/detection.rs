@@ -18,7 +18,7 @@ use super::stranded::StrandedPartitions;
 use super::text::LostRange;
 use crate::diagnose::{Assumption, Cause, Finding, deduplicate};
 use crate::facts::{names_kraft_version, underlying_feature};
-use crate::lists::non_empty;
+use crate::lists::{find_or_push, non_empty};
 use crate::stored::has_files;
 use crate::{
     DamageKind, MessageLoss, Messages, PhaseOutcome, Plan, PlannedNode, RunResults, StartOrder,
@@ -176,13 +176,10 @@ pub(super) fn run_problems(
             let stranded = StrandedPartitions::of(&group.example, index);
             kinds.extend(stranded.into_iter().map(Kind::Stranded));
             for kind in kinds {
-                let (step, runs) = (Some(index), group.runs.len());
                 let is_same =
-                    |existing: &&mut Problem| existing.step == step && existing.kind == kind;
-                match problems.iter_mut().find(is_same) {
-                    Some(existing) => *existing.runs.get_or_insert(0) += runs,
-                    None => problems.push(kind.at(step, Some(runs))),
-                }
+                    |old: &Problem, new: &Problem| (old.step, &old.kind) == (new.step, &new.kind);
+                let problem = find_or_push(&mut problems, kind.at(Some(index), None), is_same);
+                *problem.runs.get_or_insert(0) += group.runs.len();
             }
         }
     }

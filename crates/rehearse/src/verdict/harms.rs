@@ -1,14 +1,17 @@
-//! Finds the harm that is no lost record in a run: a suspected loss, weaker durability, or partitions that stay unavailable.
+//! Finds the harm that is no lost record in a run: a suspected loss, weaker durability, partitions that stay unavailable, or
+//! controllers that do not vote, so that the quorum tolerates fewer failures than it seems to.
 
+use config::ProcessRole;
+use engine::describe::nodes;
 use records::NodeId;
 
 use super::{Inputs, named_brokers};
-use crate::diagnose::{Cause, Finding};
+use crate::diagnose::{Assumption, Cause, Finding, RecoveryProcedure};
 use crate::durability::Weakening;
 use crate::lists::non_empty;
 use crate::stranded::Outlook;
 use crate::text::partition_list;
-use crate::{PhaseOutcome, config_override};
+use crate::{PhaseOutcome, Plan, RunResults, Step, config_override};
 
 /// A stopped cluster has fenced its brokers. Those that are not given stay down in the runs, which says nothing about the real ones.
 fn brokers_of_unknown_state(inputs: &Inputs, phase: &PhaseOutcome) -> Vec<NodeId> {
@@ -78,4 +81,54 @@ pub(super) fn weaker_durability(weakening: &Weakening) -> Finding {
     Finding::new(Cause::Configuration, weakening.text.clone())
         .with_headline(weakening.headline.clone())
         .with_tag(name)
+}
+
+/// Reports the controllers that are observers at the end of the plan. `None` if there are none, if the input or the quorum has other
+/// faults, or if the operator has confirmed the observers.
+pub(crate) fn observers_finding(
+    inputs: &Inputs,
+    plan: &Plan,
+    results: &RunResults,
+) -> Option<Finding> {
+    let last_phase = results.groups.first()?.example.phases.last()?;
+    let facts = last_phase.facts.as_ref();
+    let voters = &facts.filter(|_| last_phase.findings.is_empty())?.voters;
+    let mut observers: Vec<NodeId> = last_phase.nodes.keys().copied().collect();
+    observers.retain(|id| !voters.contains(id) && is_unintended_observer(plan, last_phase, *id));
+    let summary = match observers.as_slice() {
+        [] => return None,
+        [id] => format!("controller {id} is not a voter"),
+        ids => format!("controller {} are not voters", nodes(ids)),
+    };
+    let headline = match voters.as_slice() {
+        [only] => format!("{summary}, so the quorum stops with node {only}"),
+        _ => summary.clone(),
+    };
+    let description = format!(
+        "{summary}, and only {} can lead: run `{}` for each; if observers are intended, add --assume {}",
+        nodes(voters),
+        releases::KafkaCommand::AddController,
+        Assumption::OBSERVERS
+    );
+    let title = format!("add {} to the voters", nodes(&observers));
+    let procedure =
+        RecoveryProcedure::new(title, []).then(observers.into_iter().map(Step::AddVoter));
+    let procedure = (facts?.level(records::feature::KRAFT_VERSION) > 0).then_some(procedure);
+    let finding = Finding::new(Cause::OtherVoters, description).with_tag(Assumption::OBSERVERS);
+    (inputs.check.faults.is_empty() && !inputs.is_dismissed(&finding))
+        .then(|| finding.with_headline(headline).with_procedures(procedure))
+}
+
+/// Whether the node is a running controller without auto-join that no step adds to or removes from the voters.
+fn is_unintended_observer(plan: &Plan, last_phase: &PhaseOutcome, id: NodeId) -> bool {
+    let node = &last_phase.nodes[&id];
+    let is_planned =
+        plan.steps.contains(&Step::AddVoter(id)) || plan.steps.contains(&Step::RemoveVoter(id));
+    let own = plan.all_servers().filter(|server| server.node_id == id);
+    own.last().is_some_and(|server| {
+        server.has_role(ProcessRole::Controller)
+            && node.leader.is_some()
+            && !crate::configs::joins_by_itself(server, &node.release.rules())
+            && !is_planned
+    })
 }

@@ -8,7 +8,6 @@ use records::NodeId;
 
 use super::inputs::EarlyExit;
 use super::problem::{Problem, ProblemKind};
-use super::status::unmet_headline;
 use super::{brokers, text};
 use crate::config_override::{self, ConfigOverride};
 use crate::lists::agreeing;
@@ -113,21 +112,17 @@ impl Problem {
         ids.collect()
     }
 
-    fn stopped_roll_headline(&self, results: &RunResults) -> String {
-        let ids = join(self.stopped_roll_at(results), " or ");
-        format!("a rolling restart stops at node {ids}")
-    }
-
     /// The problem in a few words.
     pub fn headline(&self, results: &RunResults) -> String {
         use ProblemKind as Kind;
-        let in_runs = self.runs.map(|runs| text::frequency(runs, results));
-        let in_runs = in_runs.unwrap_or_default();
+        let in_runs = self
+            .runs
+            .map_or_default(|runs| text::frequency(runs, results));
         let step = self.step.map_or(0, |index| index + 1);
         let when = if step == results.active.len() {
-            "at the end".to_owned()
+            format!("at the end{in_runs}")
         } else {
-            format!("after step {step}")
+            format!("after step {step}{in_runs}")
         };
         match &self.kind {
             Kind::Loss { .. } => loss_headline(results),
@@ -140,7 +135,7 @@ impl Problem {
             Kind::PossibleLoss(reason) => format!("a loss cannot be ruled out: {reason}"),
             Kind::UnusedChange(id) => format!("{id} changed no run"),
             Kind::FailedLine(line) => format!("`{}` fails in step {step}{in_runs}", line.line),
-            Kind::NothingToCheck(requirement) => super::status::nothing_to_check(*requirement),
+            Kind::NothingToCheck(requirement) => requirement.nothing_to_check(),
             Kind::AllLogsTorn(ids) => all_logs_torn_headline(ids),
             Kind::MissingLogEnd(node, folder) => missing_log_end_headline(*node, folder),
             Kind::EntryPoint(id, exit) => early_exit_headline(*id, exit),
@@ -149,18 +144,21 @@ impl Problem {
             }
             Kind::KnownBug(ids, _) => format!("the known bug {} occurs{in_runs}", ids.join(", ")),
             Kind::Violation(_) => format!("an invariant does not hold{in_runs}"),
-            Kind::Unmet(requirement, _) => unmet_headline(*requirement),
+            Kind::Unmet(requirement, _) => requirement.unmet_headline(),
             Kind::HarmfulStart(start) => format!("{start}{in_runs}"),
-            Kind::NoController => format!("no controller is active {when}{in_runs}"),
-            Kind::NoBroker => format!("no broker serves clients {when}{in_runs}"),
+            Kind::NoController => format!("no controller is active {when}"),
+            Kind::NoBroker => format!("no broker serves clients {when}"),
             Kind::NoMetadataVersion => {
-                format!("the leader knows no metadata.version {when}{in_runs}")
+                format!("the leader knows no metadata.version {when}")
             }
             Kind::MajorityBehind(ids) => majority_behind_headline(ids),
-            Kind::RollStopped => self.stopped_roll_headline(results) + &in_runs,
-            Kind::NodesDown(ids) => format!("{} {when}{in_runs}", nodes_down_headline(ids)),
+            Kind::RollStopped => {
+                let ids = join(self.stopped_roll_at(results), " or ");
+                format!("a rolling restart stops at node {ids}{in_runs}")
+            }
+            Kind::NodesDown(ids) => format!("{} {when}", nodes_down_headline(ids)),
             Kind::NotCompared => {
-                format!("the active controller has not loaded its metadata {when}{in_runs}")
+                format!("the active controller has not loaded its metadata {when}")
             }
             Kind::FencedBrokers {
                 brokers, offline, ..
@@ -176,11 +174,11 @@ impl Problem {
             Kind::Refused => format!("the request is refused{in_runs}"),
             Kind::Degraded(cause) => {
                 let cause = cause.description();
-                format!("the quorum is degraded {when}{in_runs}: {cause}")
+                format!("the quorum is degraded {when}: {cause}")
             }
-            Kind::Unstable(why) => why.headline(&format!("{when}{in_runs}")),
+            Kind::Unstable(why) => why.headline(&when),
             Kind::Interrupted => interruption_headline(results),
-            Kind::BrokersDown(all) => format!("{} {when}{in_runs}", not_serving_headline(all)),
+            Kind::BrokersDown(all) => format!("{} {when}", not_serving_headline(all)),
             Kind::BrokerWarnings(_) => format!("a broker logs an error in step {step}"),
             Kind::Stranded(partitions) => partitions.headline(),
             Kind::Partitions(unavailable) => unavailable.headline(step),

@@ -10,7 +10,9 @@ use raft_log::SegmentOffsets;
 use records::NodeId;
 
 use super::Accepted;
-use crate::diagnose::{Assumption, Cause, CrossCheck, Finding, NextRestart, NodeFacts, host_names};
+use crate::diagnose::{
+    Assumption, Cause, CrossCheck, Finding, NextRestart, NodeFacts, unknown_hosts_finding,
+};
 use crate::messages::CopySummaries;
 use crate::stored::has_files;
 use crate::{Inventory, Plan, StartEvent, StartOrder, catch_up};
@@ -107,7 +109,7 @@ pub struct Inputs {
     pub(crate) is_live: bool,
     pub(crate) check: CrossCheck,
     pub(crate) next_restart: NextRestart,
-    pub(super) confirmed_assumptions: Vec<String>,
+    pub(super) confirmed_assumptions: BTreeSet<String>,
     pub(crate) accepted: Accepted,
     /// Kept only if it can matter whether the nodes were running.
     pub(super) original: Option<Box<Original>>,
@@ -189,7 +191,7 @@ impl Inputs {
             nodes,
             is_live,
             check: CrossCheck::default(),
-            confirmed_assumptions: Vec::new(),
+            confirmed_assumptions: BTreeSet::new(),
             accepted: Accepted::default(),
             original: None,
         };
@@ -214,19 +216,17 @@ impl Inputs {
         });
         let fact = "is running, but its __cluster_metadata-0 is gone: restart it while the other voters have a leader, so that it fetches the log again";
         let headline = "a running node has lost its metadata log";
-        let findings = lacking.map(|log| Finding::for_node(Cause::EmptyLog, log.node, fact));
-        findings
-            .map(|finding| {
-                finding
-                    .with_tag(Finding::DELETED_LOG)
-                    .with_headline(headline)
-            })
-            .collect()
+        let finding = |id| {
+            Finding::for_node(Cause::EmptyLog, id, fact)
+                .with_tag(Finding::DELETED_LOG)
+                .with_headline(headline)
+        };
+        lacking.map(|log| finding(log.node)).collect()
     }
 
     /// Records that the operator confirmed the assumptions with this name, one of [`Assumption::NAMES`].
     pub fn confirm(&mut self, name: &str) {
-        self.confirmed_assumptions.push(name.to_owned());
+        self.confirmed_assumptions.insert(name.to_owned());
         for findings in [&mut self.check.faults, &mut self.check.warnings] {
             findings.retain(|finding| !finding.is_dismissed_by(name));
         }
@@ -271,20 +271,10 @@ impl Inputs {
         }
     }
 
-    fn is_dismissed(&self, finding: &Finding) -> bool {
+    pub(super) fn is_dismissed(&self, finding: &Finding) -> bool {
         self.confirmed_assumptions
             .iter()
             .any(|name| finding.is_dismissed_by(name))
-    }
-
-    /// A finding about controllers that are not voters. `None` if the input has other errors (`check.faults`), or the operator confirmed the observers.
-    pub(crate) fn observers_finding(
-        &self,
-        plan: &Plan,
-        results: &crate::RunResults,
-    ) -> Option<Finding> {
-        super::observers::finding(plan, results)
-            .filter(|finding| self.check.faults.is_empty() && !self.is_dismissed(finding))
     }
 
     /// The plans to run. In them, logs that were copied from running nodes have already caught up with the longest log.
@@ -297,9 +287,7 @@ impl Inputs {
     }
 
     pub(crate) fn is_confirmed(&self, assumption: &Assumption) -> bool {
-        self.confirmed_assumptions
-            .iter()
-            .any(|name| name == assumption.name())
+        self.confirmed_assumptions.contains(assumption.name())
     }
 
     /// Whether the node may have been running while it was copied.
@@ -312,15 +300,16 @@ impl Inputs {
     }
 
     pub(crate) fn has_broker(&self) -> bool {
-        self.plans[0]
-            .nodes
-            .iter()
-            .any(crate::PlannedNode::is_broker)
+        self.plans[0].brokers().next().is_some()
     }
 
     pub(crate) fn nodes_with(&self, predicate: impl Fn(&NodeInput) -> bool) -> Vec<NodeId> {
         let matching = self.nodes.iter().filter(|(_, node)| predicate(node));
         matching.map(|(id, _)| *id).collect()
+    }
+
+    pub(crate) fn formatted_in_memory(&self) -> Vec<NodeId> {
+        self.nodes_with(|node| node.is_formatted_in_memory)
     }
 
     pub(crate) fn cross_check(&self, plan: &Plan) -> CrossCheck {
@@ -330,23 +319,23 @@ impl Inputs {
         let isolated = self.nodes_with(|node| node.is_container && node.assumed.is_empty());
         check.add_connections(plan, self.plans[0].nodes.len(), &isolated);
         let unknown_hosts = self.nodes.values().flat_map(|node| &node.unknown_hosts);
-        let finding = host_names::finding(unknown_hosts);
+        let finding = unknown_hosts_finding(unknown_hosts);
         check
             .faults
             .extend(finding.filter(|finding| !self.is_dismissed(finding)));
         let parts: BTreeSet<_> = self.nodes.values().flat_map(|node| &node.assumed).collect();
         if !parts.is_empty() {
             let uncertain = self.nodes_with(|node| node.is_vote_assumed);
-            let controllers = plan.nodes.iter().filter(|node| node.is_controller());
-            let (unverified, verified): (Vec<_>, Vec<_>) =
-                controllers.partition(|node| uncertain.contains(&node.id()));
+            let (unverified, verified): (Vec<_>, Vec<_>) = plan
+                .controllers()
+                .partition(|node| uncertain.contains(&node.id()));
             check.assumptions.push(Assumption::Deployment {
                 what: join(parts, "; "),
                 decides_leader: !unverified.is_empty() && verified.len() <= unverified.len(),
             });
         }
         // For mismatched cluster ids, advise setting the variable: each new container is formatted again, so edited files would not last.
-        let formatted = self.nodes_with(|node| node.is_formatted_in_memory);
+        let formatted = self.formatted_in_memory();
         let variable = formatted
             .iter()
             .find_map(|id| self.nodes[id].cluster_id_variable);
@@ -365,10 +354,10 @@ impl Inputs {
 
     /// The voters that lack records of another node. If they are a majority, they can elect a leader without those records.
     pub(crate) fn lagging_voters(&self, voters: &[NodeId]) -> Vec<NodeId> {
-        let caught_up = self.is_live.then(|| self.inventory.catching_up());
-        let caught_up = caught_up.unwrap_or_default();
         let mut behind = self.inventory.behind();
-        behind.retain(|id| voters.contains(id) && !caught_up.contains(id));
+        behind.retain(|id| {
+            voters.contains(id) && !(self.is_live && self.inventory.catching_up().contains(id))
+        });
         behind
     }
 }

@@ -5,9 +5,7 @@
 //! [`Accepted`], [`Conclusion`] (the result and the exit status), [`Answer`], [`VerdictReport`] (its JSON).
 
 mod accepted;
-mod after_start;
 mod answers;
-mod broker_rolls;
 mod brokers;
 mod claim;
 mod conclusion;
@@ -16,12 +14,7 @@ mod detection;
 mod harms;
 mod headline;
 mod inputs;
-mod names;
-mod nothing_to_check;
-mod observations;
-mod observers;
 mod problem;
-mod registrations;
 mod report;
 mod requirements;
 mod status;
@@ -36,18 +29,20 @@ use std::collections::BTreeSet;
 
 use engine::describe::nodes;
 use engine::judge::RunResult;
+use itertools::Itertools as _;
+use serde_json::Value;
 
 pub use engine::judge::Conclusion;
 
 pub use self::accepted::{AcceptError, Accepted};
-use self::after_start::AfterStart;
 pub use self::answers::Answer;
-pub(crate) use self::broker_rolls::finished_broker_rolls;
+use self::answers::Observation;
+pub(crate) use self::brokers::finished_broker_rolls;
 pub use self::brokers::{Unavailable, named_brokers};
 pub(crate) use self::claim::Claim;
 pub use self::claim::MetadataState;
+pub(crate) use self::harms::observers_finding;
 pub use self::inputs::{EarlyExit, Inputs, NodeInput};
-use self::observations::{Compared, Now};
 pub use self::problem::{Problem, ProblemKind};
 pub use self::report::VerdictReport;
 pub use self::status::{Requirement, Status};
@@ -88,11 +83,12 @@ pub struct Verdict<'a> {
     pub minor_notes: Vec<String>,
     accepted: Accepted,
     /// The parts of the metadata that must survive, each with its worst status in the runs.
-    pub(crate) obligations: Vec<Obligation>,
-    pub(crate) recorded: Now,
-    pub(crate) compared: Compared,
-    pub(crate) after_start: AfterStart,
-    pub(crate) attribution: Attribution,
+    obligations: Vec<Obligation>,
+    recorded: Observation,
+    compared: Observation,
+    /// The further keys of the answer about a start, in `--json`.
+    after_start: Value,
+    attribution: Attribution,
 }
 
 impl<'a> Verdict<'a> {
@@ -100,9 +96,6 @@ impl<'a> Verdict<'a> {
     pub fn of(inputs: &Inputs, plan: &'a Plan, results: &'a RunResults) -> Self {
         let messages = Trial::of(results).messages;
         let obligations = inputs.inventory.obligations_after(&results.audits());
-        let mut not_checked = unchecked::collect(inputs, &obligations, &messages);
-        not_checked.extend(unchecked::overridden_configs(results));
-        not_checked.extend(unchecked::skipped_for_jars(results));
         let unverified_logs = obligations.iter().filter(|log| {
             matches!(
                 log.uncertainty(),
@@ -110,17 +103,18 @@ impl<'a> Verdict<'a> {
             )
         });
         let log_owners: BTreeSet<_> = unverified_logs.filter_map(Obligation::node).collect();
+        let lock_notes = inputs.nodes.values().flat_map(|node| &node.lock_notes);
         let mut verdict = Verdict {
             plan,
             timings: results,
             problems: Vec::new(),
-            not_checked,
+            not_checked: unchecked::collect(inputs, results, &obligations, &messages),
             messages,
             notes: notes(inputs, &obligations),
-            minor_notes: lock_notes(inputs),
-            recorded: Now::of(inputs),
-            compared: Compared::of(inputs),
-            after_start: AfterStart::default(),
+            minor_notes: lock_notes.sorted().dedup().cloned().collect(),
+            recorded: answers::recorded(inputs),
+            compared: answers::compared(inputs),
+            after_start: Value::Null,
             attribution: Attribution::of(inputs, plan, results),
             obligations,
             accepted: inputs.accepted.clone(),
@@ -132,7 +126,7 @@ impl<'a> Verdict<'a> {
         verdict.add(verdict.attribution.problems.clone());
         verdict.add_kinds(detection::recorded_outage(inputs, results));
         verdict.add(detection::input_problems(inputs, plan, results));
-        let observers = inputs.observers_finding(plan, results);
+        let observers = observers_finding(inputs, plan, results);
         verdict.add_kinds(observers.map(ProblemKind::Irregularity));
         verdict.add(detection::timeout_warning(plan, &verdict.problems));
         if verdict.is_lossless() {
@@ -141,7 +135,8 @@ impl<'a> Verdict<'a> {
         verdict.add_kinds((results.count() == 0).then_some(ProblemKind::Interrupted));
         verdict.add_kinds(verdict.restored_disks(inputs));
         verdict.add_kinds(verdict.possible_loss());
-        verdict.after_start = AfterStart::of(plan, results, verdict.kinds(), &inputs.check.start);
+        verdict.after_start =
+            answers::after_start(plan, results, &verdict.problems, &inputs.check.start);
         verdict
     }
 
@@ -153,7 +148,7 @@ impl<'a> Verdict<'a> {
     /// Adds problems that the runs cannot show, such as an interruption.
     pub fn add(&mut self, problems: impl IntoIterator<Item = Problem>) {
         for mut problem in problems {
-            problem.is_accepted = self.accepted.has_problem(self.plan, &problem.kind);
+            problem.is_accepted = self.is_accepted(&problem.kind);
             self.problems.push(problem);
         }
         self.problems.sort_by_key(|problem| {
@@ -274,14 +269,10 @@ impl<'a> Verdict<'a> {
             Some((_, text)) => vec![text.clone(), text.split(": ").take(1).collect()],
         };
         // Always mention an irreversible change that the user has not requested, even if another problem is worse.
-        let is_side_effect = |problem: &&Problem| {
-            matches!(
-                problem.kind,
-                ProblemKind::DynamicQuorum {
-                    is_requested: false
-                }
-            )
+        let side_effect = ProblemKind::DynamicQuorum {
+            is_requested: false,
         };
+        let is_side_effect = |problem: &&Problem| problem.kind == side_effect;
         if !worst.as_ref().is_some_and(is_side_effect)
             && let Some(change) = self.problems.iter().find(is_side_effect)
         {
@@ -300,6 +291,26 @@ impl<'a> Verdict<'a> {
             _ => question.headline(self.results()),
         };
         Some(self.headline_with_assumptions(&[text]))
+    }
+
+    /// The two answers that need no simulation: what the given metadata records, and which copies agree.
+    pub fn observations(&self) -> [Answer; 2] {
+        let mut recorded = self.recorded.answer.clone();
+        if self.has(ProblemKind::is_broker_outage) {
+            recorded.status = Status::Unhealthy;
+        }
+        [recorded, self.compared.answer.clone()]
+    }
+
+    /// The observations, with the `prediction` about a start between them.
+    pub(crate) fn answers_with(&self, prediction: String) -> [Answer; 3] {
+        let [recorded, compared] = self.observations();
+        let after_start = Answer {
+            label: "After a start",
+            status: self.status(),
+            text: prediction,
+        };
+        [recorded, after_start, compared]
     }
 
     /// The distinct remedies of the problems, the most severe first.
@@ -333,11 +344,6 @@ fn deferred_exits_note(results: &RunResults) -> Option<String> {
     Some(format!(
         "the runs count {nodes} as down from the beginning, although that takes a restart"
     ))
-}
-
-fn lock_notes(inputs: &Inputs) -> Vec<String> {
-    let notes = inputs.nodes.values().flat_map(|node| &node.lock_notes);
-    Vec::from_iter(notes.cloned().collect::<BTreeSet<_>>())
 }
 
 fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {

@@ -11,7 +11,7 @@ use releases::Release;
 
 use super::brokers::{self, OutagePeriod, Unavailable, describe_old_brokers};
 use super::inputs::EarlyExit;
-use super::status::{Requirement, Status, unmet_headline};
+use super::status::{Requirement, Status};
 use super::stranded::StrandedPartitions;
 use super::text::{self, LostRange};
 use crate::config_override::{self, ConfigOverride};
@@ -299,7 +299,7 @@ impl ProblemKind {
             Self::Violation(violation) => vec![violation.to_string()],
             Self::KnownBug(bugs, it) => vec![format!("known bug {}: {it}", bugs.join(", "))],
             Self::Unmet(requirement, why) => {
-                vec![format!("{}: {why}", unmet_headline(*requirement))]
+                vec![format!("{}: {why}", requirement.unmet_headline())]
             }
             Self::Interrupted => {
                 vec!["the result is partial: the runs that were not made may end worse".to_owned()]
@@ -343,7 +343,7 @@ impl ProblemKind {
             Self::Irregularity(finding) if finding.harm() == Some(Finding::RESTORED_DISKS) => Some(
                 "look for newer copies of these disks before any start; if nothing was restored, accept this".to_owned(),
             ),
-            Self::NothingToCheck(requirement) => Some(super::status::remedy_for_nothing_to_check(*requirement).to_owned()),
+            Self::NothingToCheck(requirement) => Some(requirement.remedy_for_nothing_to_check().to_owned()),
             Self::NoBroker => Some("add a step that starts the brokers again".to_owned()),
             Self::Leftover(leftover) => Some(leftover.remedy()),
             Self::Stranded(partitions) => Some(partitions.remedy()),

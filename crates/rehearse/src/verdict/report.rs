@@ -13,11 +13,11 @@ use crate::inventory::{LogStatus, Obligation, ObligationScope};
 pub struct VerdictReport(Value);
 
 #[derive(Serialize)]
-struct WithFacts<'a, T> {
+struct WithFacts<'a> {
     #[serde(flatten)]
     answer: Answer,
     #[serde(flatten)]
-    facts: &'a T,
+    facts: &'a Value,
 }
 
 /// The state of the metadata, and the parts of it that must survive.
@@ -84,9 +84,9 @@ impl Verdict<'_> {
             "exit_status": self.exit_status(),
             "headline": headline,
             "answers": {
-                "now": WithFacts { answer: now, facts: &self.recorded },
+                "now": WithFacts { answer: now, facts: &self.recorded.facts },
                 "after_start": WithFacts { answer: after_start, facts: &self.after_start },
-                "compared": WithFacts { answer: compared, facts: &self.compared },
+                "compared": WithFacts { answer: compared, facts: &self.compared.facts },
             },
             "runs": self.results().count(),
             "lossless": self.is_lossless(),

@@ -1,8 +1,9 @@
 //! Which requirements each kind of problem breaks.
 
 use super::claim::Claim;
-use super::{Instability, Problem, ProblemKind as Kind, Requirement, Status, Verdict};
+use super::{Inputs, Instability, Problem, ProblemKind as Kind, Requirement, Status, Verdict};
 use crate::diagnose::Cause;
+use crate::{MessageState, Rehearsal, Step};
 
 const NO_ACTIVE_CONTROLLER: &[Requirement] = &[
     Requirement::Active,
@@ -134,5 +135,40 @@ impl Verdict<'_> {
             Kind::Unmet(requirement, why).at(problem.step, problem.runs)
         });
         self.add(unmet.or(claim_failure.map(|why| Kind::Unmet(requirement, why).into())));
+    }
+
+    /// Like [`Self::require`], but leaves no verdict if there is nothing to check. `first` is the run that has tried the rollbacks.
+    pub(crate) fn require_checked(
+        &mut self,
+        requirement: Requirement,
+        inputs: &Inputs,
+        first: &Rehearsal,
+    ) {
+        let is_new = inputs.inventory.is_new_cluster() && !inputs.formatted_in_memory().is_empty();
+        let is_empty = match requirement {
+            Requirement::Available => !self.has_partitions_during_steps(),
+            Requirement::Rollback => first.phases.iter().all(|phase| phase.rollbacks.is_empty()),
+            Requirement::Messages => {
+                self.messages.state() == MessageState::Kept && !self.messages.has_checked_partition
+            }
+            Requirement::Metadata => is_new && self.is_lossless(),
+            _ => false,
+        };
+        // No metadata is ever shown to be kept in a new cluster, which is no failure.
+        if !(is_empty && requirement == Requirement::Metadata) {
+            self.require(requirement);
+        }
+        let is_reported = self.has(|kind| {
+            matches!(kind, Kind::Unmet(other, _) | Kind::NothingToCheck(other) if *other == requirement)
+        });
+        self.add((is_empty && !is_reported).then(|| Kind::NothingToCheck(requirement).into()));
+    }
+
+    /// Whether the cluster has partitions before the last step that stops a node, or at the end if none does.
+    fn has_partitions_during_steps(&self) -> bool {
+        let steps = &self.plan.steps;
+        let phase = steps.iter().rposition(Step::stops_nodes);
+        let mut outcomes = self.results().phase_outcomes(phase.unwrap_or(steps.len()));
+        outcomes.any(|phase| phase.audit.brokers.has_partitions)
     }
 }

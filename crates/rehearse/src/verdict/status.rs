@@ -62,31 +62,29 @@ impl Requirement {
     pub fn name(self) -> &'static str {
         self.into()
     }
-}
 
-pub(super) fn unmet_headline(requirement: Requirement) -> String {
-    format!("--require {} is not met", requirement.name())
-}
+    pub(super) fn unmet_headline(self) -> String {
+        format!("--require {} is not met", self.name())
+    }
 
-pub(super) fn nothing_to_check(requirement: Requirement) -> String {
-    let why = match requirement {
-        Requirement::Available => "the cluster has no partition during the steps",
-        Requirement::Rollback => "no step leaves an earlier release to roll back to",
-        Requirement::Messages => "the given files have no partition",
-        _ => "a new cluster has no metadata to keep",
-    };
-    format!(
-        "--require {} has nothing to check: {why}",
-        requirement.name()
-    )
-}
+    /// The headline if the cluster or the path has nothing that it is about.
+    pub(super) fn nothing_to_check(self) -> String {
+        let why = match self {
+            Self::Available => "the cluster has no partition during the steps",
+            Self::Rollback => "no step leaves an earlier release to roll back to",
+            Self::Messages => "the given files have no partition",
+            _ => "a new cluster has no metadata to keep",
+        };
+        format!("--require {} has nothing to check: {why}", self.name())
+    }
 
-pub(super) fn remedy_for_nothing_to_check(requirement: Requirement) -> &'static str {
-    match requirement {
-        Requirement::Available => {
-            "begin the path file with the topics, as in `admin create-topic orders partitions 3 replication-factor 3`, or drop the requirement"
+    pub(super) fn remedy_for_nothing_to_check(self) -> &'static str {
+        match self {
+            Self::Available => {
+                "begin the path file with the topics, as in `admin create-topic orders partitions 3 replication-factor 3`, or drop the requirement"
+            }
+            Self::Rollback => "add the roll to a newer release, or drop the requirement",
+            _ => "give the files of the real nodes, or drop the requirement",
         }
-        Requirement::Rollback => "add the roll to a newer release, or drop the requirement",
-        _ => "give the files of the real nodes, or drop the requirement",
     }
 }

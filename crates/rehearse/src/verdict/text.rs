@@ -8,6 +8,7 @@ use itertools::join;
 use records::NodeId;
 
 use crate::diagnose::Assumption;
+use crate::lists::find_or_push;
 use crate::{Loss, LossCause, MessageLoss, RunResults};
 
 const MAX_LISTED_LOSSES: usize = 8;
@@ -80,19 +81,15 @@ pub struct LostRange {
 
 impl LostRange {
     pub(crate) fn add(ranges: &mut Vec<LostRange>, loss: &Loss) {
-        let is_same = |range: &LostRange| {
-            (range.offsets, range.epoch, &range.held_by)
-                == (loss.offsets, loss.epoch, &loss.held_by)
+        let new = LostRange {
+            offsets: loss.offsets,
+            epoch: loss.epoch,
+            held_by: loss.held_by.clone(),
+            leaders: BTreeSet::new(),
         };
-        let range = match ranges.iter().position(is_same) {
-            Some(index) => &mut ranges[index],
-            None => ranges.push_mut(LostRange {
-                offsets: loss.offsets,
-                epoch: loss.epoch,
-                held_by: loss.held_by.clone(),
-                leaders: BTreeSet::new(),
-            }),
-        };
+        let range = find_or_push(ranges, new, |range, new| {
+            (range.offsets, range.epoch, &range.held_by) == (new.offsets, new.epoch, &new.held_by)
+        });
         if let LossCause::NotOnLeader(leader) = loss.cause {
             range.leaders.insert(leader);
         }

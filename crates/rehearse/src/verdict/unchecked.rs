@@ -10,7 +10,7 @@ use records::NodeId;
 use super::inputs::Inputs;
 use crate::config_override;
 use crate::inventory::{LogStatus, Obligation, ObligationScope, Uncertainty};
-use crate::lists::{agreeing, non_empty};
+use crate::lists::{agreeing, find_or_push, non_empty};
 use crate::messages::{BrokerStart, Placement};
 use crate::text::partition_list;
 use crate::{Messages, RunResults, Step, UnknownReason, entity_list};
@@ -49,45 +49,58 @@ impl Unchecked {
     }
 }
 
+#[derive(Default)]
+struct Parts(Vec<Unchecked>);
+
+impl Parts {
+    /// Adds a part of the whole cluster, or of a node. Equal descriptions become one part.
+    fn add(
+        &mut self,
+        name: &'static str,
+        description: impl Into<String>,
+        node: impl Into<Option<NodeId>>,
+    ) {
+        let new = Unchecked {
+            name,
+            description: description.into(),
+            nodes: BTreeSet::new(),
+        };
+        let part = find_or_push(&mut self.0, new, |part, new| {
+            part.description == new.description
+        });
+        part.nodes.extend(node.into());
+    }
+}
+
 /// Lists what the runs do not check. `obligations` are the parts of the metadata that must survive, each with its status.
 pub(super) fn collect(
     inputs: &Inputs,
+    results: &RunResults,
     obligations: &[Obligation],
     messages: &Messages,
 ) -> Vec<Unchecked> {
-    let mut all: Vec<Unchecked> = Vec::new();
-    let mut add = |name: &'static str, description: String, node: Option<NodeId>| match all
-        .iter_mut()
-        .find(|existing| existing.description == description)
-    {
-        Some(existing) => existing.nodes.extend(node),
-        None => all.push(Unchecked {
-            name,
-            description,
-            nodes: node.into_iter().collect(),
-        }),
-    };
+    let mut all = Parts::default();
     for config in inputs.plans[0].all_configs() {
         let parts = config::preflight::not_checked(config.server()).into_iter();
         // `BrokerHalf` is the broker role of a combined node. A rehearsal simulates it, so it is checked.
         for part in parts.filter(|part| *part != config::preflight::NotChecked::BrokerHalf) {
-            add(part.name(), part.to_string(), Some(config.node_id()));
+            all.add(part.name(), part.to_string(), config.node_id());
         }
     }
     for (id, node) in &inputs.nodes {
         for (name, description) in &node.not_checked {
-            add(name, description.clone(), Some(*id));
+            all.add(name, description, *id);
         }
     }
     for obligation in obligations {
         if let ObligationScope::UnloadedCopy { node, path } = &obligation.scope {
             let description = format!("{path}, which may hold records that Kafka does not read");
-            add("unloaded-copy", description, Some(*node));
+            all.add("unloaded-copy", description, *node);
         }
         match &obligation.status {
             LogStatus::Unknown(Uncertainty::VoterNotGiven, _) => {
                 let description = "voters that are not given, whose logs may hold more";
-                add("voters-not-given", description.into(), obligation.node());
+                all.add("voters-not-given", description, obligation.node());
             }
             LogStatus::Unknown(Uncertainty::Gap, entities) => {
                 let changed = entities
@@ -96,63 +109,45 @@ pub(super) fn collect(
                 let description = format!(
                     "whether records that no given log has any more have changed {changed}, or the logs have forked"
                 );
-                add("gap-between-logs", description, obligation.node());
+                all.add("gap-between-logs", description, obligation.node());
             }
             _ => {}
         }
     }
     for id in &inputs.next_restart.unchecked {
         let description = "whether a restart is safe after the recent deletions, because the log cannot be replayed";
-        add("restart", description.to_owned(), Some(*id));
+        all.add("restart", description, *id);
     }
-    add_brokers(inputs, &mut add);
-    add_messages(inputs, messages, &mut add);
+    add_brokers(inputs, &mut all);
+    add_messages(inputs, messages, &mut all);
     if inputs.inventory.is_new_cluster() {
         let description = "directories that are not given: no given log has content, so this counts as a new cluster";
-        add("other-directories", description.to_owned(), None);
+        all.add("other-directories", description, None);
     }
-    add(
-        GENERAL,
-        "message contents and indexes, tuning properties, clients, start scripts (see --cluster-id), DNS, firewalls, file permissions and the Java version"
-            .to_owned(),
-        None,
-    );
-    all
+    let description = "message contents and indexes, tuning properties, clients, start scripts (see --cluster-id), DNS, firewalls, file permissions and the Java version";
+    all.add(GENERAL, description, None);
+    if let Some(description) =
+        config_override::describe_unchecked(&results.effects_of_elr().of_other_brokers)
+    {
+        all.add(config_override::KIND, description, None);
+    }
+    if results
+        .examples()
+        .any(|run| run.check_summary.skipped.contains(&Skip::RealNode))
+    {
+        let reason = Skip::RealNode.reason().trim_end_matches('.');
+        let description =
+            format!("the broker classes of the jars, because brokers are modelled. {reason}");
+        all.add("real-nodes", description, None);
+    }
+    all.0
 }
 
-/// The value that the controller writes unasked for brokers whose files are not given.
-pub(super) fn overridden_configs(results: &RunResults) -> Option<Unchecked> {
-    let values = results.effects_of_elr().of_other_brokers;
-    Some(Unchecked {
-        name: config_override::KIND,
-        description: config_override::describe_unchecked(&values)?,
-        nodes: BTreeSet::new(),
-    })
-}
-
-/// The checks that are skipped on nodes that run real Kafka jars; `None` without such a node.
-pub(super) fn skipped_for_jars(results: &RunResults) -> Option<Unchecked> {
-    let mut runs = results.examples();
-    runs.any(|run| run.check_summary.skipped.contains(&Skip::RealNode))
-        .then(|| Unchecked {
-            name: "real-nodes",
-            description: format!(
-                "the broker classes of the jars, because brokers are modelled. {}",
-                Skip::RealNode.reason().trim_end_matches('.')
-            ),
-            nodes: BTreeSet::new(),
-        })
-}
-
-fn add_messages(
-    inputs: &Inputs,
-    messages: &Messages,
-    add: &mut impl FnMut(&'static str, String, Option<NodeId>),
-) {
+fn add_messages(inputs: &Inputs, messages: &Messages, all: &mut Parts) {
     if messages.unchecked > 0 && messages.unknown.is_empty() {
         let partitions = counted(messages.unchecked as u64, "partition");
         let description = format!("the messages of {partitions}: no broker is given");
-        add("messages", description, None);
+        all.add("messages", description, None);
     }
     let mut by_reason = BTreeMap::<_, (Vec<String>, BTreeSet<NodeId>)>::new();
     // A missing leader is worth naming only if the partition could otherwise have been checked.
@@ -181,7 +176,7 @@ fn add_messages(
             _ => "messages",
         };
         for id in ids {
-            add(kind, description.clone(), Some(id));
+            all.add(kind, &description, id);
         }
     }
     let (plan, partitions) = (&inputs.plans[0], &inputs.inventory.partitions);
@@ -196,11 +191,11 @@ fn add_messages(
             "a start today instead of after the last record, at which retention deletes messages of {} (see --now)",
             partition_list(&later)
         );
-        add("retention", description, None);
+        all.add("retention", description, None);
     }
     for id in inputs.inventory.nodes_with_strays() {
         let description = "the messages in folders named -stray, which a broker has given up because the metadata did not know them";
-        add("stray-partitions", description.to_owned(), Some(id));
+        all.add("stray-partitions", description, id);
     }
 }
 
@@ -220,8 +215,8 @@ fn describe_brokers(brokers: &[NodeId]) -> Option<String> {
 fn nodes_with_unlisted_voters(inputs: &Inputs) -> impl Iterator<Item = NodeId> {
     let plan = &inputs.plans[0];
     let is_listed = move |voter| {
-        let mut controllers = plan.nodes.iter().filter(|node| node.is_controller());
-        controllers.any(|node| node.server().quorum_voters.contains(voter))
+        plan.controllers()
+            .any(|node| node.server().quorum_voters.contains(voter))
     };
     let unlisted = plan
         .servers()
@@ -229,17 +224,17 @@ fn nodes_with_unlisted_voters(inputs: &Inputs) -> impl Iterator<Item = NodeId> {
     unlisted.map(|server| server.node_id)
 }
 
-fn add_brokers(inputs: &Inputs, add: &mut impl FnMut(&'static str, String, Option<NodeId>)) {
+fn add_brokers(inputs: &Inputs, all: &mut Parts) {
     let mut brokers = inputs.inventory.brokers();
     brokers.retain(|id| !inputs.has_node(*id));
     if let Some(description) = describe_brokers(&brokers) {
-        add("brokers", description, None);
+        all.add("brokers", description, None);
     }
     let inventory = &inputs.inventory;
     for id in inventory.brokers() {
         if inventory.partitions.not_copied.contains(&id) && inventory.lacks_partitions(id) {
             let description = "the partitions of brokers whose given directories have none: if the real ones are empty too, their messages are gone";
-            add("no-partitions", description.to_owned(), Some(id));
+            all.add("no-partitions", description, id);
         }
     }
     let has_step = |is_kind: fn(&Step) -> bool| inputs.plans[0].steps.iter().any(is_kind);
@@ -249,10 +244,10 @@ fn add_brokers(inputs: &Inputs, add: &mut impl FnMut(&'static str, String, Optio
         && inputs.inventory.brokers().into_iter().any(is_broker_only)
     {
         let description = "a rolling restart of all brokers (see --roll-brokers)";
-        add("broker-roll", description.to_owned(), None);
+        all.add("broker-roll", description, None);
     }
     for id in nodes_with_unlisted_voters(inputs) {
         let description = "whether brokers reach the voters at addresses that no controller lists";
-        add("voter-addresses", description.to_owned(), Some(id));
+        all.add("voter-addresses", description, id);
     }
 }

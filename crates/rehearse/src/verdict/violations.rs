@@ -13,7 +13,7 @@ use crate::{Plan, Rehearsal, RunResults, rehearse_against};
 
 /// What the violations of all runs show.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Attribution {
+pub(super) struct Attribution {
     pub(super) result: RunResult,
     pub(super) known_bugs: KnownBugsHit,
     /// One for each violated invariant, and one more for each set of accepted bugs that violates it.
@@ -26,9 +26,17 @@ impl Attribution {
         let rerun = |plan: &Plan| rehearse_against(plan, &inputs.inventory);
         for group in &results.groups {
             let (run, mut counted) = (&group.example, BTreeSet::new());
-            let all = Causes::of_each(&inputs.accepted, (plan, &rerun), run, &run.violations);
+            let all = Causes::of_each(&inputs.accepted, plan, rerun, run, &run.violations);
             for (violation, causes) in run.violations.iter().zip(all) {
-                attribution.add(&causes);
+                let result = if causes.are_known() {
+                    RunResult::KnownBug
+                } else {
+                    RunResult::Failed
+                };
+                attribution.result = attribution.result.max(result);
+                for (name, acceptance) in &causes.0 {
+                    attribution.known_bugs.insert(name, *acceptance);
+                }
                 let accepted = causes.are_accepted().then(|| causes.names());
                 let key = (violation.id, accepted.clone());
                 let problem = problems.entry(key.clone()).or_insert_with(|| {
@@ -45,32 +53,17 @@ impl Attribution {
         attribution.problems = problems.into_values().collect();
         attribution
     }
-
-    /// Adds a violation with these causes.
-    fn add(&mut self, causes: &Causes) {
-        let result = if causes.are_known() {
-            RunResult::KnownBug
-        } else {
-            RunResult::Failed
-        };
-        self.result = self.result.max(result);
-        for (name, acceptance) in &causes.0 {
-            self.known_bugs.insert(name, *acceptance);
-        }
-    }
 }
-
-/// The plan of a run, and the function that runs a variant of it in the same way.
-type Repeat<'a> = (&'a Plan, &'a dyn Fn(&Plan) -> Rehearsal);
 
 /// The known bugs that cause one violation.
 pub(crate) struct Causes(Vec<(&'static str, Acceptance)>);
 
 impl Causes {
-    /// The causes of each of these violations of a run.
+    /// The causes of each of these violations of a run of `plan`. `rehearse` runs a variant of the plan in the same way.
     pub(crate) fn of_each(
         accepted: &Accepted,
-        (plan, rehearse): Repeat<'_>,
+        plan: &Plan,
+        rehearse: impl Fn(&Plan) -> Rehearsal,
         run: &Rehearsal,
         violations: &[Violation],
     ) -> Vec<Self> {
@@ -81,8 +74,7 @@ impl Causes {
             if releases.iter().any(|release| release.runs_on_jars()) {
                 return None;
             }
-            let mut fixed = plan.clone();
-            fixed.seed = run.seed.wrapping_add(schedule.unwrap_or(0));
+            let mut fixed = plan.with_seed(run.seed.wrapping_add(schedule.unwrap_or(0)));
             fixed.crash = run.crash;
             let ids = without.iter().map(|id| (*id).to_owned());
             fixed.bug_overrides.without.extend(ids);

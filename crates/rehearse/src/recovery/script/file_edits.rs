@@ -7,9 +7,8 @@ use itertools::Itertools as _;
 use raft_log::log::METADATA_LOG_DIR_NAME as LOG_FOLDER;
 use raft_log::{legacy, quorum_state};
 use records::NodeId;
-use world::SimDisk;
 
-use super::tools::CLUSTER_ID_VARIABLE;
+use super::tools::{CLUSTER_ID_VARIABLE, escape_property};
 use super::{Action, Script, Setting, Syntax, operand, quoted};
 use crate::diagnose::{CreatedNode, UNKNOWN_CLUSTER_ID};
 use crate::recovery::step::BackupScope;
@@ -31,12 +30,9 @@ impl Script<'_> {
         let inherited =
             changed(parent).filter(|exists| !exists || path::file_name(parent) == LOG_FOLDER);
         changed(path).or(inherited).unwrap_or_else(|| {
-            let input = self.inputs.nodes.get(&id);
-            let is_real = input.is_none_or(|node| !node.is_formatted_in_memory);
-            let node = self.input_node(id);
-            let has_path =
-                |disk: &SimDisk| disk.peek(path).is_some() || disk.clone().list(path).is_ok();
-            is_real && node.is_some_and(|node| has_path(&node.disk))
+            self.real_node(id).is_some_and(|node| {
+                node.disk.peek(path).is_some() || node.disk.clone().list(path).is_ok()
+            })
         })
     }
 
@@ -48,14 +44,12 @@ impl Script<'_> {
         let backup = self.backup_dir(id);
         let with_partitions = scope == BackupScope::WholeDirectories;
         let config = self.deployment.setting(id, "node.id");
-        let config = config.map(|setting| format!(" && cp -p {} {backup}/", operand(setting.file)));
-        let mut commands = vec![format!(
-            "mkdir -m 700 {backup}{}",
-            config.unwrap_or_default()
-        )];
+        let copy = config
+            .map_or_default(|setting| format!(" && cp -p {} {backup}/", operand(setting.file)));
+        let mut commands = vec![format!("mkdir -m 700 {backup}{copy}")];
         let mut dirs = self
             .input_node(id)
-            .map_or(Vec::new(), |node| node.server().all_directories());
+            .map_or_default(|node| node.server().all_directories());
         let input = self.inputs.nodes.get(&id);
         dirs.extend(input.iter().flat_map(|node| node.other_directories.clone()));
         let has_links = input.is_some_and(|node| node.has_links);
@@ -162,11 +156,12 @@ impl Script<'_> {
             self.host_path(id, file)
         );
         let name = path::file_name(file);
-        let meta = MetaProperties::parse(file, content)
-            .ok()
-            .filter(|_| name == META_FILE);
-        let instruction = self.add(Some(id), Action::Edit, format!("write {name}"), Some(shell));
-        instruction.written_cluster_id = meta.and_then(|meta| meta.cluster_id);
+        self.add_edit(id, format!("write {name}"), shell);
+        if name == META_FILE
+            && let Ok(meta) = MetaProperties::parse(file, content)
+        {
+            self.written_cluster_ids.extend(meta.cluster_id);
+        }
         self.changed.insert((id, file.to_owned()), true);
     }
 
@@ -233,11 +228,6 @@ fn set_property(setting: &Setting, key: &str, value: Option<&str>) -> String {
     let Some(value) = value else {
         return remove;
     };
-    // Kafka reads the file as Latin-1.
-    let escaped = value.encode_utf16().map(|unit| match u8::try_from(unit) {
-        Ok(byte @ b' '..=b'~') if byte != b'\\' => char::from(byte).to_string(),
-        _ => format!("\\u{unit:04x}"),
-    });
-    let line = quoted(&format!("{key}={}", escaped.collect::<String>()));
+    let line = quoted(&format!("{key}={}", escape_property(value)));
     format!("{remove} && printf '\\n%s\\n' {line} >> {file}")
 }

@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 
 use config::meta_properties::FILE_NAME as META_FILE;
 use disk::path;
+use itertools::Itertools as _;
 use records::NodeId;
 
 use super::{HostCheck, HostState, Script, Syntax, operand, quoted};
@@ -56,7 +57,7 @@ impl Script<'_> {
             node: id,
             is_meta_file_changed: stored
                 .is_some_and(|(dir, _)| self.is_meta_file_changed(id, &dir)),
-            written_cluster_ids: self.written_cluster_ids(),
+            written_cluster_ids: self.written_cluster_ids.clone(),
         };
         if let Some(check) = self.host_checks.get(&state) {
             return check.clone();
@@ -66,16 +67,10 @@ impl Script<'_> {
         check
     }
 
-    fn written_cluster_ids(&self) -> BTreeSet<String> {
-        let instructions = self.instructions.iter();
-        let ids = instructions.filter_map(|instruction| instruction.written_cluster_id.clone());
-        ids.collect()
-    }
-
     fn new_host_check(&self, id: NodeId) -> HostCheck {
         let mut functions = reader("id_in", r#"-v key="${2-}" "#, ID_IN_PROPERTIES);
-        let template = self.templates.get(&id).copied();
-        let setting = |key| self.deployment.setting(template.unwrap_or(id), key);
+        let template = self.template(id);
+        let setting = |key| self.deployment.setting(template, key);
         let (mut files, mut read_config) = (Vec::new(), String::new());
         if let Some(config) = setting(NODE_ID) {
             let file = operand(&config.file);
@@ -88,7 +83,7 @@ impl Script<'_> {
                 ));
                 functions += &reader("id_in_env", &format!("-v {names} "), ID_IN_VARIABLES);
                 format!("$(id_in_env {file})")
-            } else if template.is_some() {
+            } else if self.templates.contains_key(&id) {
                 files.push("$SERVER_PROPERTIES".to_owned());
                 format!(r#"$(file={file}; id_in "${{SERVER_PROPERTIES:-$file}}")"#)
             } else {
@@ -97,9 +92,7 @@ impl Script<'_> {
             files.push(config.file);
         }
         let (meta_file, stored_ids) = self.expected_meta_properties(id);
-        let meta_file = self
-            .deployment
-            .host_path(template.unwrap_or(id), &meta_file);
+        let meta_file = self.deployment.host_path(template, &meta_file);
         let read_meta = format!("$(id_in {})", operand(&meta_file));
         let cluster_check = self.cluster_check(id, &meta_file);
         let relative_directory = self.relative_directory(id);
@@ -119,7 +112,7 @@ impl Script<'_> {
             r#"({functions}case "{read_config}/{read_meta}/${{THIS_NODE-}}" in {patterns}) ;; *) printf '%s\n' {message} >&2; exit 1;; esac{other_checks})"#
         );
         HostCheck {
-            command,
+            command: Some(command),
             omits_cluster_id,
             relative_directory,
         }
@@ -128,16 +121,13 @@ impl Script<'_> {
     /// The command that fails unless the relative log directory `dir` starts from the current folder. If the directory is missing, a
     /// relative configuration file, the backup of an earlier block, or the operator can show that.
     fn folder_check(&self, id: NodeId, dir: &str) -> String {
-        let template = self.templates.get(&id).copied().unwrap_or(id);
         let config = self
             .deployment
-            .setting(template, NODE_ID)
+            .setting(self.template(id), NODE_ID)
             .map(|setting| setting.file);
         let paths = [dir.to_owned(), self.backup_dir(id)].into_iter();
         let paths = paths.chain(config.filter(|file| !file.starts_with('/')));
-        let tests: Vec<_> = paths
-            .map(|path| format!("[ -e {} ]", operand(path)))
-            .collect();
+        let mut tests = paths.map(|path| format!("[ -e {} ]", operand(path)));
         let message = quoted(&format!(
             "nothing was changed: this block is for the folder from which {dir} is the log directory of node {id}. If this is that folder, and the directory is missing, type THIS_FOLDER=$PWD"
         ));
@@ -160,10 +150,7 @@ impl Script<'_> {
             return None;
         }
         // The prefix keeps an id from being a reserved word of the shell.
-        let patterns: Vec<_> = accepted
-            .iter()
-            .map(|part| format!("/{}", quoted(part)))
-            .collect();
+        let mut patterns = accepted.iter().map(|part| format!("/{}", quoted(part)));
         let message = quoted(&format!(
             "nothing was changed: this block is for the host of node {id}, with the cluster id {}, which {meta_file} does not have",
             named.join(" or ")
@@ -189,7 +176,7 @@ impl Script<'_> {
         {
             return stored(node, &dir).into_iter().collect();
         }
-        let mut accepted = self.written_cluster_ids();
+        let mut accepted = self.written_cluster_ids.clone();
         accepted.insert(String::new());
         let nodes = self.inputs.plans[0].nodes.iter();
         for node in nodes.filter(|node| self.stored_id(node.id()).is_some()) {
@@ -210,9 +197,8 @@ impl Script<'_> {
     }
 
     fn relative_directory(&self, id: NodeId) -> Option<String> {
-        let template = self.templates.get(&id).copied().unwrap_or(id);
         let dirs = self.server(id).all_directories().into_iter();
-        dirs.map(|dir| self.deployment.host_path(template, &dir))
+        dirs.map(|dir| self.deployment.host_path(self.template(id), &dir))
             .find(|dir| !dir.starts_with('/'))
     }
 
@@ -246,11 +232,7 @@ impl Script<'_> {
 
     /// The first directory of a given node whose `meta.properties` has a node id, and that id.
     fn stored_id(&self, id: NodeId) -> Option<(String, NodeId)> {
-        let node = self.input_node(id)?;
-        let input = self.inputs.nodes.get(&id);
-        if input.is_some_and(|input| input.is_formatted_in_memory) {
-            return None;
-        }
+        let node = self.real_node(id)?;
         node.server().all_directories().into_iter().find_map(|dir| {
             let property = |key| meta_property_in(&node.disk, &dir, key);
             let stored = property(NODE_ID).or_else(|| property("broker.id"))?;

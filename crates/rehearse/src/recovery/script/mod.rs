@@ -65,9 +65,6 @@ pub struct Instruction {
     /// The tool of Kafka that `shell` calls.
     #[serde(skip)]
     pub tool: Option<&'static str>,
-    /// The cluster id that `shell` writes into a `meta.properties`.
-    #[serde(skip)]
-    written_cluster_id: Option<String>,
     /// A log directory of `node` with a relative path. The commands must then run in the folder from which that path starts.
     #[serde(skip)]
     pub relative_directory: Option<String>,
@@ -83,10 +80,10 @@ pub struct Instruction {
 }
 
 /// The command that must pass before a command for one node runs.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 struct HostCheck {
-    /// It is a subshell, so that it cannot close the operator's shell.
-    command: String,
+    /// It is a subshell, so that it cannot close the operator's shell. `None` if there is nothing to check.
+    command: Option<String>,
     omits_cluster_id: bool,
     /// A log directory of the node whose path on the host is relative, if there is one.
     relative_directory: Option<String>,
@@ -118,6 +115,8 @@ struct Script<'a> {
     archived_nodes: BTreeSet<NodeId>,
     /// For each node that an instruction has created, the node whose configuration it copies.
     templates: BTreeMap<NodeId, NodeId>,
+    /// The cluster ids that the instructions have written into a `meta.properties`.
+    written_cluster_ids: BTreeSet<String>,
     /// The checks that were built so far. Most commands of a node share one.
     host_checks: BTreeMap<HostState, HostCheck>,
     instructions: Vec<Instruction>,
@@ -157,6 +156,7 @@ pub(super) fn instructions(
         changed: BTreeMap::new(),
         archived_nodes: BTreeSet::new(),
         templates: BTreeMap::new(),
+        written_cluster_ids: BTreeSet::new(),
         host_checks: BTreeMap::new(),
         instructions: Vec::new(),
     };
@@ -177,17 +177,13 @@ impl<'a> Script<'a> {
         let release = node.and_then(|id| self.releases.get(&id).copied());
         let is_running = node.map_or(self.inputs.is_live, |id| self.inputs.is_live_copy(id));
         let host = node.filter(|_| shell.is_some());
-        let check = host.map(|id| self.host_check(id));
-        let index = self.instructions.len();
-        self.instructions.push(Instruction {
-            host_check_omits_cluster_id: check.as_ref().is_some_and(|check| check.omits_cluster_id),
-            relative_directory: check
-                .as_ref()
-                .and_then(|check| check.relative_directory.clone()),
-            host_check: check.map(|check| check.command),
+        let check = host.map_or_default(|id| self.host_check(id));
+        self.instructions.push_mut(Instruction {
+            host_check: check.command,
+            host_check_omits_cluster_id: check.omits_cluster_id,
+            relative_directory: check.relative_directory,
             after_exit: false,
             tool: None,
-            written_cluster_id: None,
             stops_running_node: action == Action::Stop && is_running,
             node,
             action,
@@ -196,8 +192,7 @@ impl<'a> Script<'a> {
             release,
             until: None,
             nodes: Vec::new(),
-        });
-        &mut self.instructions[index]
+        })
     }
 
     /// The node before any edit; `None` if the procedure creates it.
@@ -205,15 +200,23 @@ impl<'a> Script<'a> {
         self.inputs.plans[0].node(id)
     }
 
-    /// A node's configuration after the edits.
-    fn config(&self, id: NodeId) -> node::NodeConfig {
-        let node = self.plan.node(id);
-        let config = node.and_then(|node| self.plan.edited_config(node));
-        config.expect("a procedure that was tried has a valid configuration for each of its nodes")
+    /// Like [`Self::input_node`], but `None` too if the node's files exist only in memory.
+    fn real_node(&self, id: NodeId) -> Option<&'a PlannedNode> {
+        let node = self.input_node(id)?;
+        (!self.inputs.formatted_in_memory().contains(&id)).then_some(node)
     }
 
+    /// A node's configuration after the edits.
     fn server(&self, id: NodeId) -> ServerConfig {
-        self.config(id).server().clone()
+        let node = self.plan.node(id);
+        let config = node.and_then(|node| self.plan.edited_config(node));
+        let why = "a procedure that was tried has a valid configuration for each of its nodes";
+        config.expect(why).server().clone()
+    }
+
+    /// The node whose configuration a created node copies, or else the node itself.
+    fn template(&self, id: NodeId) -> NodeId {
+        self.templates.get(&id).copied().unwrap_or(id)
     }
 
     fn add_step(&mut self, step: &ProcedureStep) {
@@ -255,8 +258,7 @@ impl<'a> Script<'a> {
         // Beside running nodes, a step that stops one must not be mistaken for theirs.
         let is_known = self.inputs.is_live && self.instructions.is_empty();
         self.stopped.extend(ids);
-        let all = &self.inputs.plans[0].nodes;
-        if all.iter().all(|node| ids.contains(&node.id())) {
+        if self.inputs.plans[0].node_ids().all(|id| ids.contains(&id)) {
             let text =
                 "stop all given nodes cleanly, brokers first, and disable automatic restarts";
             self.add(None, Action::Stop, text, None);

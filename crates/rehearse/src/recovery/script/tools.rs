@@ -48,13 +48,10 @@ impl Script<'_> {
         let own =
             listeners.find(|listener| listener.name == *name && !listener.binds_all_interfaces());
         let own = own.and_then(|listener| Some(address(listener.host.as_deref()?, listener.port)));
-        let configured = server.quorum_voters.iter().find(|(voter, _)| *voter == id);
-        let configured = configured.map(|(_, address)| address.to_string());
+        let configured = server.quorum_voter(id).map(ToString::to_string);
         own.or(configured).or_else(|| {
             let newest = self.facts.iter().max_by_key(|facts| facts.position())?;
-            let (_, voters) = newest.voters.as_ref()?;
-            let voter = voters.iter().find(|voter| voter.voter_id == id.0)?;
-            let stored = voter.endpoints.first()?;
+            let stored = newest.stored_voter(id)?.endpoints.first()?;
             let is_routable = !["", "localhost", "0.0.0.0"].contains(&&*stored.host);
             is_routable.then(|| address(&stored.host, stored.port.into()))
         })
@@ -157,9 +154,9 @@ impl Script<'_> {
         }));
         let text = "format the directories that have no meta.properties";
         let written = format.cluster_id.as_deref().unwrap_or(UNKNOWN_CLUSTER_ID);
-        let instruction = self.add(Some(id), Action::Edit, text, Some(arguments.join(" ")));
-        instruction.tool = Some(command.script());
-        instruction.written_cluster_id = Some(written.to_owned());
+        self.add(Some(id), Action::Edit, text, Some(arguments.join(" ")))
+            .tool = Some(command.script());
+        self.written_cluster_ids.insert(written.to_owned());
     }
 
     pub(super) fn request(&mut self, step: &Step) {
@@ -256,8 +253,8 @@ fn address(host: &str, port: i32) -> String {
     }
 }
 
-/// The tool reads its file as Latin-1, with backslash escapes.
-fn escape_property(value: &str) -> String {
+/// Kafka reads a properties file as Latin-1, with backslash escapes.
+pub(super) fn escape_property(value: &str) -> String {
     let mut escaped = String::new();
     for c in value.chars() {
         if c == ' ' || c.is_ascii_graphic() && c != '\\' {
