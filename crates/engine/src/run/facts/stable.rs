@@ -3,8 +3,10 @@
 //! This is inferred from state, so it also works on real nodes. Fetches, heartbeats and no-op records do not affect it: in a
 //! cluster without faults, it lasts until the next request or the next periodic election of partition leaders.
 
+use std::cell::Cell;
+
 use determinism::Time;
-use node::{Broker, BrokerState, NodeView, RegistrationState};
+use node::{Broker, NodeView, RegistrationState};
 use raft::Role;
 use records::{NodeId, ReplicaKey};
 use releases::raft::{AutoJoin, KRaftVersionUpgrade, PreVote, UpdateVoter};
@@ -17,6 +19,11 @@ use crate::run::Run;
 const ROUND_TRIP_MARGIN: Time = Time::from_millis(50);
 /// Twenty fetches of an idle follower.
 const PROOF_OF_A_LASTING_LEADER: Time = Time::from_secs(10);
+
+thread_local! {
+    /// The node that was pending when `stable` was last evaluated. It is checked first, so a node of another run only costs time.
+    static LAST_PENDING: Cell<Option<NodeId>> = const { Cell::new(None) };
+}
 
 /// What a node has yet to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -99,8 +106,8 @@ struct WritableCluster<'a> {
 
 impl Run {
     pub(super) fn is_stable(&self, reason: &mut Reason<'_>) -> bool {
-        // A wait asks after every event, and a broker that starts decides the answer far more cheaply than the quorum.
-        if matches!(reason, Reason::Discard) && self.has_starting_broker() {
+        // A wait asks after every event, and one node decides the answer far more cheaply than the whole cluster.
+        if matches!(reason, Reason::Discard) && self.is_last_node_still_pending() {
             return false;
         }
         let is_writable = self.is_writable(reason);
@@ -112,20 +119,20 @@ impl Run {
             Some((id, pending)) => self.describe_pending(id, pending),
             None => "no node has anything left to do".to_owned(),
         });
-        reason.blame(pending.map(|(id, _)| id));
+        let pending_node = pending.map(|(id, _)| id);
+        reason.blame(pending_node);
+        LAST_PENDING.set(pending_node);
         pending.is_none()
     }
 
-    /// Whether a broker does not serve yet, although no fault keeps it from the active controller.
-    fn has_starting_broker(&self) -> bool {
-        let is_starting = |broker: &Broker| broker.state() != BrokerState::Running;
-        self.unpaused_processes().any(|node| {
-            node.broker().is_some_and(is_starting)
-                && self.active_process().is_some_and(|leader| {
-                    WritableCluster::new(self, leader)
-                        .round_trip(node)
-                        .is_some()
-                })
+    fn is_last_node_still_pending(&self) -> bool {
+        let Some(machine) = LAST_PENDING.get().and_then(|id| self.machine(id)) else {
+            return false;
+        };
+        self.active_process().is_some_and(|leader| {
+            WritableCluster::new(self, leader)
+                .check_machine(machine)
+                .is_err()
         })
     }
 
