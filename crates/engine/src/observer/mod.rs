@@ -39,6 +39,8 @@ mod results;
 mod state_checks;
 mod stored_voters;
 mod strict;
+#[cfg(test)]
+mod tests;
 mod wording;
 
 pub(crate) use activation::data_records;
