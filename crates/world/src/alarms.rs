@@ -71,15 +71,6 @@ impl Alarms {
         (next.at < Time::MAX).then_some(next)
     }
 
-    pub(super) fn pending(&self) -> impl Iterator<Item = Wakeup> {
-        let alarms = self
-            .slots
-            .iter()
-            .enumerate()
-            .filter(|(_, alarm)| alarm.at < Time::MAX);
-        alarms.map(|(slot, &Alarm { at, rank, .. })| Wakeup { at, rank, slot })
-    }
-
     /// Clears the alarm that has fired.
     pub(super) fn take(&mut self, wakeup: Wakeup) {
         self.slots[wakeup.slot].at = Time::MAX;

@@ -1,17 +1,16 @@
 //! The simulated world: machines with their disks, clocks and processes, the network, and the order of events.
 //!
 //! This is a discrete-event simulation. Nothing runs concurrently, and time jumps from one event to the next: a message arrives, or
-//! a thread of a process takes its turn. [`World::enabled`] lists the possible events, and [`World::apply`] runs one. The seeded
-//! scheduler takes the earliest, and breaks ties by the seed. A search can choose instead, and can clone the world to try another
-//! choice.
+//! a thread of a process takes its turn. [`World::step`] runs the earliest event, and breaks ties by the seed. A search
+//! can clone the world to try another fault.
 //!
 //! A fault changes what surrounds a process, never its code. A link loses or delays messages, a clock drifts, and a disk fails an
 //! operation. A crash drops the process and keeps what it has written, while a power loss can also take what it has not synced. The
 //! world judges nothing: the crate `engine` observes it.
 //!
 //! Reading order: [`World`], [`Environment`], [`Machine`], [`SimDisk`] (written data, durable data and faults), [`Network`] (delays, partitions,
-//! loss), `process` (starts and exits), `scheduler` (seeded or manual), `schedule` (handles an event), [`Choice`] (events in
-//! the caller's order), `sending` and `admission` (finds the receiver, which may reject the sender), `tcp` and `syncs`
+//! loss), `process` (starts and exits), `scheduler` (seeded or manual), `schedule` (handles an event),
+//! `sending` and `admission` (finds the receiver, which may reject the sender), `tcp` and `syncs`
 //! (connections and the page cache), `admin_client` (admin requests), [`TraceEvent`] (recorded messages and disk operations).
 
 mod activity;
@@ -20,7 +19,6 @@ mod administrator;
 mod admission;
 mod alarms;
 mod busy_loop;
-mod choice;
 mod clients;
 mod clock;
 mod controller_traffic;
@@ -57,7 +55,6 @@ pub mod unloaded_copies;
 mod world;
 
 pub use administrator::{ADMINISTRATOR, AdminRequest, AdminResponse};
-pub use choice::{Choice, EnabledEvent, NotEnabled};
 #[doc(hidden)]
 pub use controller_traffic::ControllerMessage;
 pub use direction::Direction;

@@ -11,14 +11,14 @@ use releases::Rules;
 use super::World;
 use super::machine::ProcessState;
 use super::pending_message::{Delivery, Envelope, PendingMessage};
-use super::scheduler::{ManualScheduler, Scheduler};
+use super::scheduler::Scheduler;
 use crate::{Direction, SimDisk};
 
 impl World {
     /// Creates an empty world for manual scheduling. [`World::step`] does nothing in such a world.
     pub fn manual(seed: u64) -> Self {
         World {
-            scheduler: Scheduler::Manual(ManualScheduler::default()),
+            scheduler: Scheduler::Manual(Vec::new()),
             ..World::new(seed)
         }
     }
@@ -72,11 +72,7 @@ impl World {
     /// Takes the pending messages, in order. They are no longer among the [enabled](Self::enabled) events.
     pub fn take_pending(&mut self) -> Vec<PendingMessage> {
         match &mut self.scheduler {
-            Scheduler::Manual(manual) => manual
-                .pending
-                .drain(..)
-                .map(|(_, message)| message)
-                .collect(),
+            Scheduler::Manual(pending) => std::mem::take(pending),
             Scheduler::Seeded(_) => Vec::new(),
         }
     }
@@ -158,8 +154,8 @@ impl World {
             sender_rules,
             connection,
         };
-        if let Scheduler::Manual(manual) = &mut self.scheduler {
-            manual.pending.push((self.messages_sent, message));
+        if let Scheduler::Manual(pending) = &mut self.scheduler {
+            pending.push(message);
         }
     }
 }

@@ -55,28 +55,28 @@ impl World {
         match seeded.peek_next(self.alarms.next())? {
             NextStep::Thread(wakeup) => self.run_wakeup(wakeup),
             NextStep::Event(event) => {
-                seeded.take(event.number);
+                seeded.pop();
                 self.run_scheduled(event);
             }
         }
         Some(self.now)
     }
 
-    pub(super) fn run_wakeup(&mut self, wakeup: Wakeup) {
+    fn run_wakeup(&mut self, wakeup: Wakeup) {
         self.alarms.take(wakeup);
         self.begin_event(wakeup.at, Some(wakeup.machine()));
         let _span = self.enter_span(wakeup.machine());
         self.wake(wakeup.machine(), wakeup.thread());
     }
 
-    pub(super) fn run_scheduled(&mut self, ScheduledEvent { at, event, .. }: ScheduledEvent) {
+    fn run_scheduled(&mut self, ScheduledEvent { at, event, .. }: ScheduledEvent) {
         let machine = event.machine();
         self.begin_event(at, machine);
         let _span = machine.and_then(|index| self.enter_span(index));
         self.handle(event);
     }
 
-    pub(super) fn begin_event(&mut self, time: Time, touched_machine: Option<u16>) {
+    fn begin_event(&mut self, time: Time, touched_machine: Option<u16>) {
         self.now = self.now.max(time);
         self.disk_latency = Time::ZERO;
         self.event_count += 1;

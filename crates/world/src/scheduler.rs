@@ -13,7 +13,8 @@ use crate::pending_message::PendingMessage;
 #[derive(Clone, Debug)]
 pub(crate) enum Scheduler {
     Seeded(SeededScheduler),
-    Manual(ManualScheduler),
+    /// Holds messages until the caller delivers them. There are no network delays and no timers.
+    Manual(Vec<PendingMessage>),
 }
 
 /// Orders message deliveries and timers by time, and breaks ties with a seeded RNG.
@@ -22,13 +23,6 @@ pub(crate) struct SeededScheduler {
     queue: BinaryHeap<ScheduledEvent>,
     rng: Rng,
     next_number: u64,
-}
-
-/// Holds messages until the caller delivers them. There are no network delays and no timers.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct ManualScheduler {
-    /// The pending messages, each with its sequence number.
-    pub(crate) pending: Vec<(u64, PendingMessage)>,
 }
 
 /// The order of an event relative to other events with the same time.
@@ -73,14 +67,9 @@ impl SeededScheduler {
         }
     }
 
-    /// Removes the event with this sequence number; `None` if it is not queued.
-    pub(crate) fn take(&mut self, number: u64) -> Option<ScheduledEvent> {
-        if self.queue.peek()?.number == number {
-            return self.queue.pop();
-        }
-        let event = *self.queue.iter().find(|event| event.number == number)?;
-        self.queue.retain(|event| event.number != number);
-        Some(event)
+    /// Removes the first queued event.
+    pub(crate) fn pop(&mut self) {
+        self.queue.pop();
     }
 }
 

@@ -6,11 +6,11 @@ use config::ServerConfig;
 use determinism::{Rng, Time};
 use disk::Operation;
 use engine::run::{ClusterSpec, Run};
-use node::NodeConfig;
+use node::{NodeConfig, Thread};
 use records::NodeId;
 use releases::Release;
 use storage_tool::{FormatRequest, SeededValues, plan};
-use world::{Choice, DiskFault, DownReason, FaultEffect, Machine, NamePattern, World};
+use world::{DiskFault, DownReason, FaultEffect, Machine, NamePattern, World};
 
 pub(crate) const VOTERS: [i32; 3] = [1, 2, 3];
 
@@ -248,49 +248,6 @@ fn an_endless_loop_is_reported_and_is_not_an_exit() {
 }
 
 #[test]
-fn applying_the_first_enabled_event_equals_step() {
-    let run = started_cluster(1);
-    let (mut stepped, mut applied) = (run.world().clone(), run.world().clone());
-    stepped.stop(NodeId(3));
-    applied.stop(NodeId(3));
-    for _ in 0..2_000 {
-        let first = applied.enabled()[0];
-        assert_eq!(stepped.next_at(), Some(first.at));
-        assert_eq!(applied.apply(first.choice).ok(), stepped.step());
-        assert_eq!(applied.hash(), stepped.hash());
-    }
-}
-
-#[test]
-fn an_out_of_order_delivery_changes_the_hash_and_applies_only_once() {
-    let mut run = started_cluster(1);
-    let world = run.world_mut();
-    let delivery = loop {
-        let later_events = world.enabled().into_iter().skip(1);
-        if let Some(event) = later_events
-            .rev()
-            .find(|event| matches!(event.choice, Choice::Deliver(_)))
-        {
-            break event;
-        }
-        world.step().unwrap();
-    };
-    let mut default_order = world.clone();
-    default_order.step();
-    let Choice::Deliver(number) = delivery.choice else {
-        unreachable!()
-    };
-    assert!(world.apply(Choice::Timer(number)).is_err());
-    assert_eq!(world.apply(delivery.choice), Ok(delivery.at));
-    assert_ne!(world.hash(), default_order.hash());
-    assert!(world.apply(delivery.choice).is_err());
-    assert!(
-        world.step() >= Some(delivery.at),
-        "the clock does not go back"
-    );
-}
-
-#[test]
 fn a_manually_scheduled_world_elects_a_leader() {
     let (formatted_run, mut world) = (formatted_cluster(1, Release::V4_4_0), World::manual(1));
     for machine in formatted_run.world().machines() {
@@ -302,8 +259,18 @@ fn a_manually_scheduled_world_elects_a_leader() {
         world.start(machine.id());
     }
     assert_eq!(world.step(), None);
-    let activated = (0..100_000).any(|_| {
-        world.apply(world.enabled()[0].choice).unwrap();
+    let activated = (0..100_000).any(|step| {
+        world.set_clock(Time::from_micros(20 * step));
+        for id in VOTERS.map(NodeId) {
+            for thread in Thread::ALL {
+                if world.machine(id).unwrap().node().unwrap().next_at(thread) <= world.now() {
+                    world.run_thread(id, thread, &mut ()).unwrap();
+                }
+            }
+        }
+        for message in world.take_pending() {
+            world.deliver(message);
+        }
         let mut machines = world.machines();
         machines.any(|machine| machine.node().unwrap().is_active())
     });
