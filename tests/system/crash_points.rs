@@ -7,7 +7,7 @@ use raft_log::log::{LogConfig, MetadataLog, MissingSnapshot, SafetySteps};
 use raft_log::quorum_state::QuorumStateFile;
 use records::metadata::{NoOpRecord, VersionedRecord};
 use records::{NodeId, OffsetAndEpoch};
-use world::SimDisk;
+use world::{DiskFault, FaultEffect, NamePattern, SimDisk};
 
 const DIR: &str = "data/__cluster_metadata-0";
 const QUORUM_STATE: &str = "data/__cluster_metadata-0/quorum-state";
@@ -20,6 +20,16 @@ const CONFIG: LogConfig = LogConfig {
     missing_snapshot: MissingSnapshot::Forgotten, // If a snapshot file is missing, the log drops its id and continues.
     steps: SafetySteps::ALL,                      // No step that protects durability is disabled.
 };
+
+/// A crash at the first change of the disk after so many others.
+fn crash_after(operations: u64) -> DiskFault {
+    DiskFault {
+        operation: None,
+        name: NamePattern::any(),
+        after: operations,
+        effect: FaultEffect::Crash,
+    }
+}
 
 /// What the workload had done when it crashed.
 #[derive(Default)]
@@ -178,7 +188,7 @@ fn the_log_recovers_from_a_crash_at_any_disk_operation() {
         for crash_scope in ["the process", "the machine"] {
             let context = format!("{crash_scope} ended at operation {crash_point}");
             let mut disk = SimDisk::new();
-            disk.crash_at_operation(crash_point);
+            disk.arm(crash_after(crash_point));
             let mut progress = Progress::default();
             assert!(
                 run_workload(&mut disk, &mut progress, CONFIG).is_err(),
@@ -224,7 +234,7 @@ fn a_crash_at_any_point_of_recovery_is_recoverable() {
     assert!(!recovered.recovery().is_empty());
     for crash_point in first_operation..intact_disk.operations() {
         let mut disk = damaged_disk();
-        disk.crash_at_operation(crash_point);
+        disk.arm(crash_after(crash_point - first_operation));
         assert!(MetadataLog::open(&mut disk, DIR, CONFIG, 0).is_err());
         disk.recover();
         disk.power_loss();

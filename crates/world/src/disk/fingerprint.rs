@@ -16,7 +16,6 @@ impl SimDisk {
             faults,
             errors,
             truncated,
-            crash_at_operation,
             crash_state,
             ignores_sync,
             pending_flip,
@@ -38,7 +37,7 @@ impl SimDisk {
             fired_faults: _,
             degraded_operations: _,
             ineffective_flips: _,
-            operations, // Only its distance to `crash_at_operation` is hashed.
+            operations: _,
             operation_log: _,
         } = self;
         let mut file_ids: Vec<FileId> = Vec::new();
@@ -70,12 +69,9 @@ impl SimDisk {
             hasher.add_hash(&(file.written.read_at(0, u64::MAX), min_size, old_content));
             hasher.add_hash(&(file.mode, file.is_truncated() && truncated.contains(id)));
         }
-        let operations_until_crash =
-            crash_at_operation.map(|number| number.wrapping_sub(*operations));
         hasher.add_hash(&(
             faults,
             errors,
-            operations_until_crash,
             crash_state,
             ignores_sync,
             pending_flip,

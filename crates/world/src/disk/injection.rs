@@ -49,13 +49,7 @@ impl SimDisk {
             ) {
                 self.before_change();
             }
-            let number = self.operations;
             self.operations += 1;
-            if self.crash_at_operation == Some(number) {
-                self.crash_at_operation = None;
-                self.crash_state = CrashState::Crashed;
-                return Err(DiskError::Crash);
-            }
         }
         if self.disk_state != DiskState::Healthy {
             if let DiskState::Slow(latency) = self.disk_state {

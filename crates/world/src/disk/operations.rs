@@ -210,9 +210,7 @@ impl Disk for SimDisk {
     }
 
     fn writes_may_fail(&self) -> bool {
-        !self.faults.is_empty()
-            || self.crash_at_operation.is_some()
-            || self.disk_state != DiskState::Healthy
+        !self.faults.is_empty() || self.disk_state != DiskState::Healthy
     }
 
     fn reads_may_fail(&self) -> bool {

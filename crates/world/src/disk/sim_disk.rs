@@ -46,7 +46,6 @@ pub struct SimDisk {
     pub(super) truncated: Vec<FileId>,
     /// The operations since the last call of `take_recorded_operations`; `None` unless recording is enabled.
     pub(super) operation_log: Option<Vec<(Operation, Arc<str>)>>,
-    pub(super) crash_at_operation: Option<u64>,
     pub(super) crash_state: CrashState,
     /// Whether an injected fault turns the sync in progress into a no-op.
     pub(super) ignores_sync: bool,
@@ -138,7 +137,6 @@ impl SimDisk {
 
     pub fn disarm(&mut self) {
         self.faults.clear();
-        self.crash_at_operation = None;
     }
 
     /// Number of operations so far that changed the disk or tried to.
@@ -154,11 +152,6 @@ impl SimDisk {
     /// The recorded operations since the last call, with their paths.
     pub fn take_recorded_operations(&mut self) -> Vec<(Operation, Arc<str>)> {
         self.operation_log.as_mut().map_or_default(std::mem::take)
-    }
-
-    /// Injects a crash at the mutating operation with this zero-based number; see [`Self::operations`].
-    pub fn crash_at_operation(&mut self, number: u64) {
-        self.crash_at_operation = Some(number);
     }
 
     /// Allows operations again after a crash.

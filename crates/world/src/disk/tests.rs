@@ -118,8 +118,12 @@ fn operations_fail_after_a_crash_until_recovery() {
 #[test]
 fn crashes_at_the_chosen_operation_number() {
     let mut d = disk();
-    let before = d.operations();
-    d.crash_at_operation(before + 1);
+    d.arm(DiskFault {
+        operation: None,
+        name: NamePattern::any(),
+        after: 1,
+        effect: FaultEffect::Crash,
+    });
     d.create("/d/a").unwrap();
     assert_eq!(d.create("/d/b"), Err(DiskError::Crash));
     d.recover();
