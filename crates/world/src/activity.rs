@@ -84,7 +84,7 @@ impl World {
         else {
             return false;
         };
-        let current = self.machines[usize::from(*index)].pause_generation;
+        let current = self.machines[*index].pause_generation;
         scheduler.events().any(|scheduled| {
             matches!(scheduled.event, Event::Resume(machine, generation)
                 if (machine, generation) == (*index, current))

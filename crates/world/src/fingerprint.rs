@@ -61,7 +61,7 @@ impl World {
         if environment.has_tcp {
             hasher.add(&(tcp_rng, clients, retransmissions));
         }
-        for machine in machines {
+        for machine in &machines.0 {
             machine.fingerprint(hasher);
             hasher.add_hash(&(environment.has_tcp && machine.disk.has_lost_power()));
         }

@@ -31,6 +31,7 @@ mod in_flight;
 mod last_error;
 mod lost_request;
 mod machine;
+mod machines;
 mod manual;
 mod message_rule;
 mod message_summary;

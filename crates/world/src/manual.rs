@@ -44,7 +44,7 @@ impl World {
         thread: Thread,
         observer: &mut impl RaftObserver,
     ) -> Result<(), Termination> {
-        let Some(index) = self.by_id.get(&id).copied() else {
+        let Some(&index) = self.by_id.get(&id) else {
             return Ok(());
         };
         let _span = self.enter_span(index);
@@ -60,7 +60,7 @@ impl World {
     ) -> Option<T> {
         let index = *self.by_id.get(&id)?;
         let _span = self.enter_span(index);
-        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let machine = &mut self.machines[index];
         let ProcessState::Up(node) = &mut machine.process else {
             return None;
         };
@@ -124,7 +124,7 @@ impl World {
     fn running_receiver(&self, to: Option<NodeId>) -> Option<(NodeId, u16)> {
         let to = to?;
         let index = *self.by_id.get(&to)?;
-        self.machines[usize::from(index)].process()?.model()?;
+        self.machines[index].process()?.model()?;
         Some((to, index))
     }
 

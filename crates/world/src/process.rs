@@ -1,5 +1,3 @@
-use std::sync::Arc;
-
 use determinism::{Rng, Time};
 use disk::Disk as _;
 use node::external::ExternalNode;
@@ -76,12 +74,12 @@ impl World {
         id: NodeId,
         configure: impl FnOnce(Rng) -> (Components, NodeRng),
     ) {
-        let Some(index) = self.by_id.get(&id).copied() else {
+        let Some(&index) = self.by_id.get(&id) else {
             return;
         };
         let span = self.enter_span(index);
         let (now, root_rng, trace_options) = (self.now, self.root_rng.clone(), self.trace.options);
-        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let machine = &mut self.machines[index];
         if machine.process().is_some() {
             return;
         }
@@ -174,11 +172,11 @@ impl World {
 
     /// Like [`Self::stop`], but kills the process after `timeout`.
     pub fn stop_within(&mut self, id: NodeId, timeout: Time) {
-        let Some(index) = self.by_id.get(&id).copied() else {
+        let Some(&index) = self.by_id.get(&id) else {
             return;
         };
         let now = self.now;
-        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let machine = &mut self.machines[index];
         if let Some(process) = machine.process.running() {
             process.begin_stop(now.max(machine.listens_at));
             let generation = machine.starts;
@@ -206,10 +204,10 @@ impl World {
 
     /// Keeps one thread of a process from running for this long, while the others continue. [`Self::resume`] ends that early.
     pub fn pause_thread(&mut self, id: NodeId, thread: Thread, length: Time) {
-        let Some(index) = self.by_id.get(&id).copied() else {
+        let Some(&index) = self.by_id.get(&id) else {
             return;
         };
-        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let machine = &mut self.machines[index];
         let until = machine.thread_paused_until(thread).max(self.now + length);
         machine.threads_paused_until[thread as usize] = until;
         self.alarms.hold(index, thread, until);
@@ -219,10 +217,10 @@ impl World {
 
     /// Schedules [`Self::resume`]. A call of `pause` or `resume` in the meantime cancels it.
     pub fn resume_after(&mut self, id: NodeId, delay: Time) {
-        let Some(index) = self.by_id.get(&id).copied() else {
+        let Some(&index) = self.by_id.get(&id) else {
             return;
         };
-        let generation = self.machines[usize::from(index)].pause_generation;
+        let generation = self.machines[index].pause_generation;
         self.scheduler.schedule(
             self.now + delay,
             Order::Random,
@@ -232,11 +230,11 @@ impl World {
 
     /// Resumes the process.
     pub fn resume(&mut self, id: NodeId) {
-        let Some(index) = self.by_id.get(&id).copied() else {
+        let Some(&index) = self.by_id.get(&id) else {
             return;
         };
         let now = self.now;
-        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let machine = &mut self.machines[index];
         let placeholder = ProcessState::Down(DownReason::NeverStarted);
         machine.process = match std::mem::replace(&mut machine.process, placeholder) {
             ProcessState::Paused(mut node) => {
@@ -283,7 +281,7 @@ impl World {
     /// Ends a process whose raft client has shut down. It closes its port, and exits when its syncs and its stalled threads have ended
     /// (`shutdown` in `4.4:core/…/server/ControllerServer.scala`).
     pub(super) fn finish_stop(&mut self, index: u16) {
-        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let machine = &mut self.machines[index];
         let (id, at) = (
             machine.id,
             machine.busy_until.max(machine.threads_paused_until()),
@@ -300,10 +298,10 @@ impl World {
     }
 
     pub(super) fn terminate(&mut self, id: NodeId, reason: DownReason) {
-        let Some(index) = self.by_id.get(&id).copied() else {
+        let Some(&index) = self.by_id.get(&id) else {
             return;
         };
-        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let machine = &mut self.machines[index];
         machine.halt_reason = None;
         self.alarms.clear(index);
         if let ProcessState::Up(node) | ProcessState::Paused(node) =

@@ -1,5 +1,4 @@
 use std::fmt;
-use std::sync::Arc;
 
 use determinism::Time;
 use node::{Lifecycle, Payload, RaftObserver, Sender, Termination, Thread, Versions};
@@ -91,7 +90,7 @@ impl World {
             Event::ClientTimer(client) => self.on_client_timer(client),
             Event::Synced(machine) => self.send_all(machine),
             Event::Halt(machine, generation) => {
-                let machine = &self.machines[usize::from(machine)];
+                let machine = &self.machines[machine];
                 if machine.starts == generation
                     && let Some(reason) = machine.halt_reason.clone()
                 {
@@ -99,13 +98,13 @@ impl World {
                 }
             }
             Event::StopTimeout(machine, generation) => {
-                let stopping = &self.machines[usize::from(machine)];
+                let stopping = &self.machines[machine];
                 if stopping.starts == generation && stopping.process().is_some() {
                     self.crash(stopping.id);
                 }
             }
             Event::Resume(machine, generation) => {
-                let paused = &self.machines[usize::from(machine)];
+                let paused = &self.machines[machine];
                 if paused.pause_generation == generation && paused.is_paused() {
                     self.resume(paused.id);
                 }
@@ -120,15 +119,14 @@ impl World {
         if LevelFilter::current() == LevelFilter::OFF {
             return None;
         }
-        let message = SpanLabel(self.now, self.machines[usize::from(index)].id);
+        let message = SpanLabel(self.now, self.machines[index].id);
         let span = tracing::error_span!(target: SCOPE_TARGET, "at", %message);
         Some(span.entered())
     }
 
     /// The machine that the last event changed, if there is one. All other machines are unchanged.
     pub fn touched_machine(&self) -> Option<&Machine> {
-        self.touched_machine
-            .map(|index| &*self.machines[usize::from(index)])
+        self.touched_machine.map(|index| &self.machines[index])
     }
 
     /// The thread that ran in the last event, if one did.
@@ -157,7 +155,7 @@ impl World {
     }
 
     fn wake(&mut self, index: u16, thread: Thread) {
-        let machine = &self.machines[usize::from(index)];
+        let machine = &self.machines[index];
         if matches!(machine.process, ProcessState::Up(_)) {
             self.alarms.set_busy(index, thread, self.now + EVENT_COST);
             self.touched_thread = Some(thread);
@@ -174,7 +172,7 @@ impl World {
         observer: &mut impl RaftObserver,
     ) -> Result<(), Termination> {
         let now = self.now;
-        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let machine = &mut self.machines[index];
         let led_before = led_epoch(machine.process());
         machine.excuse_paused_controller(now);
         let Some(process) = machine.process.running() else {
@@ -190,7 +188,7 @@ impl World {
         let result = process.run(thread, self.scheduler.raft_event(), now, disk, observer);
         let stopped = process.lifecycle() == Lifecycle::Stopped;
         let disk_time = self.take_disk_time(index);
-        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let machine = &mut self.machines[index];
         if disk_time > Time::ZERO {
             machine.busy_until = now + disk_time;
         }
@@ -232,7 +230,7 @@ impl World {
     /// (`4.4:server-common/…/fault/ProcessTerminatingFaultHandler.java`). The delay is random, so a controller may
     /// or may not become active before the process exits.
     fn halt(&mut self, index: u16, thread: Thread, reason: Termination) {
-        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let machine = &mut self.machines[index];
         machine.stopped_threads[thread as usize] = true;
         machine.sent_requests.excuse_retry();
         if machine.halt_reason.is_none() {
@@ -253,10 +251,8 @@ impl World {
     }
 
     fn on_arrival(&mut self, index: u16, message: u32) {
-        if self.machines[usize::from(index)].is_paused() {
-            Arc::make_mut(&mut self.machines[usize::from(index)])
-                .buffered_messages
-                .push(message);
+        if self.machines[index].is_paused() {
+            self.machines[index].buffered_messages.push(message);
             return;
         }
         let envelope = self.messages.remove(message);
@@ -270,7 +266,7 @@ impl World {
 
     /// Whether the raft thread can handle a message immediately.
     fn raft_can_receive(&self, index: u16) -> bool {
-        let machine = &self.machines[usize::from(index)];
+        let machine = &self.machines[index];
         let ProcessState::Up(node) = &machine.process else {
             return false;
         };
@@ -293,7 +289,7 @@ impl World {
             return;
         }
         let now = self.now;
-        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let machine = &mut self.machines[index];
         let is_closed = now < machine.listens_at || machine.has_shut_down();
         let (ProcessState::Up(node), false) = (&mut machine.process, is_closed) else {
             if let Delivery::Message(payload) = content
@@ -366,7 +362,7 @@ impl World {
     }
 
     fn update_alarms(&mut self, index: u16, now: Time) {
-        let machine = &self.machines[usize::from(index)];
+        let machine = &self.machines[index];
         let ProcessState::Up(node) = &machine.process else {
             return;
         };

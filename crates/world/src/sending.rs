@@ -21,7 +21,7 @@ use crate::{Direction, DnsResult, SendOutcome};
 impl World {
     pub(super) fn send_all(&mut self, index: u16) {
         loop {
-            let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+            let machine = &mut self.machines[index];
             let from = machine.id;
             let Some((destination, payload)) = machine.next_message(self.now) else {
                 return;
@@ -240,8 +240,7 @@ impl World {
     /// on the port, and then the only node with a wildcard listener on the port.
     pub fn node_at_address(&self, address: &Address, expected: Option<NodeId>) -> Option<NodeId> {
         let matching_nodes = |match_kind: AddressMatch| {
-            self.machines
-                .iter()
+            self.machines()
                 .filter(move |machine| machine.match_address(address) == match_kind)
                 .map(|machine| machine.id)
         };

@@ -1,7 +1,5 @@
 //! Lets an event's disk operations take time, and holds back what depends on them.
 
-use std::sync::Arc;
-
 use determinism::Time;
 use disk::DiskState;
 use node::{AnyNode, Callback, Listener, NodeView, Thread};
@@ -42,7 +40,7 @@ impl World {
     /// Returns how long the disk operations since the last call block their thread.
     #[inline]
     pub(super) fn take_disk_time(&mut self, index: u16) -> Time {
-        let disk = &mut Arc::make_mut(&mut self.machines[usize::from(index)]).disk;
+        let disk = &mut self.machines[index].disk;
         let (slow_operations, syncs) = (disk.take_latency(), disk.take_sync_count());
         if !self.environment.has_page_cache {
             // Without a page cache, messages leave at once, and spend the disk's time on their link.
@@ -66,7 +64,7 @@ impl World {
         thread: Thread,
         led_before: Option<i32>,
     ) -> bool {
-        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let machine = &mut self.machines[index];
         if thread != Thread::Raft
             || led_before.is_none()
             || led_before != led_epoch(machine.process())
@@ -93,7 +91,7 @@ impl World {
         if !self.environment.has_page_cache || until == self.now {
             return;
         }
-        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let machine = &mut self.machines[index];
         let node = machine.process().filter(|_| thread == Thread::Raft);
         for (listener, callback) in node.map_or(&[][..], NodeView::callbacks) {
             let receiver = match listener {

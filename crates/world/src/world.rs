@@ -19,6 +19,7 @@ use super::scheduler::{Scheduler, SeededScheduler};
 use super::segment::Segment;
 use super::slab::Slab;
 use super::trace::{TraceBuffer, TraceEvent, TraceOptions};
+use crate::machines::Machines;
 use crate::{Environment, Network, SimDisk};
 
 /// The simulated world: machines with their disks, clocks and processes, the network, and the event scheduler.
@@ -31,7 +32,7 @@ use crate::{Environment, Network, SimDisk};
 #[derive(Clone, Debug)]
 pub struct World {
     pub(super) now: Time,
-    pub(super) machines: Vec<Arc<Machine>>,
+    pub(super) machines: Machines,
     /// The index of each node in `machines`.
     pub(super) by_id: BTreeMap<NodeId, u16>,
     pub(super) environment: Environment,
@@ -74,7 +75,7 @@ impl World {
         let root_rng = Rng::from_seed(seed);
         World {
             now: Time::ZERO,
-            machines: Vec::new(),
+            machines: Machines(Vec::new()),
             by_id: BTreeMap::new(),
             environment: Environment::IDEAL,
             sync_rng: root_rng.clone(),
@@ -155,16 +156,17 @@ impl World {
         self.may_reject |= config::preflight::may_reject(config.server());
         let (config, rules) = (Arc::new(config), Arc::new(rules));
         if let Some(index) = self.by_id.get(&id) {
-            let machine = Arc::make_mut(&mut self.machines[usize::from(*index)]);
+            let machine = &mut self.machines[*index];
             machine.set_config(config);
             machine.rules = rules;
             return;
         }
         let index =
-            u16::try_from(self.machines.len()).expect("a world has fewer than 2^16 machines");
+            u16::try_from(self.machines.0.len()).expect("a world has fewer than 2^16 machines");
         self.by_id.insert(id, index);
         self.alarms.add_machine();
         self.machines
+            .0
             .push(Arc::new(Machine::new(id, config, rules)));
     }
 
@@ -196,8 +198,7 @@ impl World {
     /// The number of messages on the links, excluding those buffered for a paused process.
     pub fn messages_in_transit(&self) -> usize {
         let buffered_messages = self
-            .machines
-            .iter()
+            .machines()
             .map(|machine| machine.buffered_messages.len());
         self.messages.len() - buffered_messages.sum::<usize>()
     }
@@ -243,7 +244,7 @@ impl World {
             return;
         }
         let now = self.now;
-        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
+        let machine = &mut self.machines[index];
         let (id, operations) = (machine.id, machine.disk.take_recorded_operations());
         let trace = operations.into_iter();
         let trace =
@@ -267,14 +268,12 @@ impl World {
 
     /// The machine with this id; `None` if there is none.
     pub fn machine(&self, id: NodeId) -> Option<&Machine> {
-        self.by_id
-            .get(&id)
-            .map(|index| &*self.machines[usize::from(*index)])
+        self.by_id.get(&id).map(|index| &self.machines[*index])
     }
 
     /// All machines in the order in which they were added.
     pub fn machines(&self) -> impl Iterator<Item = &Machine> {
-        self.machines.iter().map(|machine| &**machine)
+        self.machines.0.iter().map(|machine| &**machine)
     }
 
     pub fn network(&self) -> &Network {
@@ -297,7 +296,7 @@ impl World {
 
     pub(super) fn machine_mut(&mut self, id: NodeId) -> Option<&mut Machine> {
         let index = self.by_id.get(&id)?;
-        Some(Arc::make_mut(&mut self.machines[usize::from(*index)]))
+        Some(&mut self.machines[*index])
     }
 
     pub(super) fn hash_event(&mut self, event: &str, id: NodeId) {

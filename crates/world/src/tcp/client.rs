@@ -72,7 +72,7 @@ impl World {
     }
 
     fn timeouts_of(&self, key: Key) -> Timeouts {
-        let machine = &self.machines[usize::from(self.by_id[&key.node])];
+        let machine = &self.machines[self.by_id[&key.node]];
         Timeouts::of(key.channel, machine.started_config().server())
     }
 
@@ -260,7 +260,7 @@ impl World {
             return;
         }
         client.timer_at = Time::MAX;
-        if self.machines[usize::from(self.by_id[&client.key.node])].is_paused() {
+        if self.machines[self.by_id[&client.key.node]].is_paused() {
             return;
         }
         if let State::Connecting { until } | State::Awaiting { until, .. } = client.state

@@ -40,7 +40,7 @@ impl World {
     }
 
     fn sender(&self, direction: Direction) -> &Machine {
-        &self.machines[usize::from(self.by_id[&direction.from])]
+        &self.machines[self.by_id[&direction.from]]
     }
 
     pub(super) fn signal(&mut self, socket: Socket, direction: Direction, signal: Signal) {
