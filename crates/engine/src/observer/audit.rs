@@ -1,31 +1,60 @@
 //! Compares the state of a whole cluster: for the command `audit`, and when a run ends.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use invariants::Invariants;
+use determinism::Time;
 use invariants::inspection::Inspection;
 use invariants::observation::ObservedImage;
-use records::NodeId;
+use invariants::{CheckSummary, Invariants};
 use releases::Rules;
 use world::{FaultEffect, Machine, World};
 
 use super::activation::{data_values, snapshot_file};
-use super::machine_state::MachineState;
+use super::observer::Observer;
 use super::rechecks::{Rechecks, digest};
-use super::results::Results;
 
-impl Results {
+impl Observer {
+    /// Compares the snapshots that the last observation has found with the reference model (SNAP-3).
+    #[inline]
+    pub(crate) fn audit_new_snapshots<'r>(&mut self, now: Time, readers: impl Fn() -> &'r [Rules]) {
+        if !self.new_snapshots.is_empty() {
+            for (node, end, values) in std::mem::take(&mut self.new_snapshots) {
+                let mut recheck = self.invariants.recheck(now, node);
+                recheck.audit_snapshot(end, &values, &readers);
+            }
+            self.record_new_violations();
+        }
+    }
+
+    /// Compares the whole state of every running process.
+    pub(crate) fn check_state<'r>(&mut self, world: &World, readers: impl Fn() -> &'r [Rules]) {
+        let mut invariants = std::mem::take(&mut self.invariants);
+        self.recheck_machines(&mut invariants, world, readers);
+        self.invariants = invariants;
+        self.record_new_violations();
+    }
+
+    /// The results that the checks would have after [`Self::check_state`].
+    pub(crate) fn final_summary<'r>(
+        &self,
+        world: &World,
+        readers: impl Fn() -> &'r [Rules],
+    ) -> CheckSummary {
+        let mut invariants = self.invariants.clone();
+        self.recheck_machines(&mut invariants, world, readers);
+        invariants.check_summary()
+    }
+
     /// Compares the memory of every running process, and the snapshots that it found on its disk, and reports to `invariants`.
-    pub(super) fn check_state<'r>(
+    fn recheck_machines<'r>(
         &self,
         invariants: &mut Invariants,
-        states: &BTreeMap<NodeId, MachineState>,
         world: &World,
         readers: impl Fn() -> &'r [Rules],
     ) {
         for machine in world.machines() {
             // A process that was started past the observer has no known log yet.
-            let state = states.get(&machine.id());
+            let state = self.machines.get(&machine.id());
             let state = state.filter(|state| state.up && state.starts == machine.starts());
             let Some((node, state)) = machine.process().zip(state) else {
                 continue;
@@ -49,7 +78,7 @@ impl Results {
     }
 
     /// Reports the images and snapshots of all running nodes to the invariants. `readers` are the releases that must read the snapshots.
-    pub(super) fn audit(&mut self, world: &World, readers: &[Rules]) {
+    pub(crate) fn audit(&mut self, world: &World, readers: &[Rules]) {
         let (now, mut audited_images) = (world.now(), BTreeSet::new());
         for machine in world.machines() {
             let Some(node) = machine.process() else {

@@ -59,7 +59,7 @@ impl MachineObserver<'_> {
             (
                 Precondition::MisreadZeroCheckpoint,
                 may_be(ExitReason::NoMetadataVersion)
-                    && self.results.invariants.is_bootstrap_skipped(),
+                    && self.observer.invariants.is_bootstrap_skipped(),
             ),
         ];
         let mut observed: Vec<_> = mechanisms
@@ -77,7 +77,7 @@ impl MachineObserver<'_> {
     /// What is wrong with the levels that the process had to replay: those of its latest snapshot, and of the log after it.
     fn mechanisms_of_replay(&self) -> impl Iterator<Item = Precondition> {
         let (machine, rules) = (self.machine, self.machine.started_rules());
-        let invariants = &self.results.invariants;
+        let invariants = &self.observer.invariants;
         let snapshot = latest_snapshot(machine);
         let levels = stored_levels(machine, snapshot.map_or(0, |id| id.offset));
         let is_too_old = |(feature, level): &(String, i16)| {
@@ -108,7 +108,7 @@ impl MachineObserver<'_> {
 
     /// Compares the node's epoch with the last one that it has led; `None` if it knows that leadership, or a later epoch.
     fn compare_with_forgotten_epoch(&self) -> Option<Ordering> {
-        let (epoch, _) = self.results.history.last_led.get(&self.id)?;
+        let (epoch, _) = self.observer.history.last_led.get(&self.id)?;
         let node = self.machine.last_process()?;
         let order = node.epoch().cmp(epoch);
         (order.is_lt() || order.is_eq() && node.leader().is_none()).then_some(order)

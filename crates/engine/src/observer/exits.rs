@@ -23,7 +23,7 @@ use super::feature_levels::{Levels, committed_levels, has_unsupported_level, sto
 use super::log_reader;
 use super::machine_observer::MachineObserver;
 use super::machine_state::MachineState;
-use super::results::Results;
+use super::observer::Observer;
 use super::stored_voters::voters_in;
 
 /// How long a broker may need to register after an outage: an election, a request that times out, and a backoff.
@@ -55,7 +55,7 @@ fn last_committed_voters(logs: &Logs) -> Option<Vec<ReplicaKey>> {
         .find_map(|batch| voters_in(batch))
 }
 
-impl Results {
+impl Observer {
     fn had_recent_outage(&self, now: Time, broker: NodeId) -> bool {
         self.history
             .outages
@@ -90,7 +90,7 @@ impl MachineObserver<'_> {
     pub(super) fn on_exit(&mut self, state: &mut MachineState) {
         let machine = self.machine;
         if machine.down_reason() != Some(&DownReason::Ended(Termination::Stopped)) {
-            self.results.invariants.on_unclean_exit();
+            self.observer.invariants.on_unclean_exit();
         }
         let has_io_error = self.has_io_error();
         let faults = self.injected_faults();
@@ -101,13 +101,13 @@ impl MachineObserver<'_> {
         let levels = match reason {
             ExitReason::LevelTooOld | ExitReason::LevelTooNew | ExitReason::BrokerRegistration => {
                 vec![
-                    committed_levels(self.results.invariants.logs()),
+                    committed_levels(self.observer.invariants.logs()),
                     stored_levels(machine, 0),
                 ]
             }
             _ => Vec::new(),
         };
-        let mut damage = self.results.disks.damage_of(self.id);
+        let mut damage = self.observer.disks.damage_of(self.id);
         damage.extend(has_io_error.then_some(Damage::IoError));
         // A dropped fsync or a flipped bit is silent corruption: no system call fails, but the process reads wrong bytes.
         let has_fired = |effect: FaultEffect| {
@@ -124,7 +124,7 @@ impl MachineObserver<'_> {
         }
         let is_refused_start = matches!(down, DownReason::Refused(_));
         if is_refused_start && has_empty_legacy_file(machine) {
-            let invariants = &mut self.results.invariants;
+            let invariants = &mut self.observer.invariants;
             invariants.begin_precondition(self.now, Precondition::EmptyLegacyFile);
         }
         let mut preconditions = self.preconditions(state, &levels);
@@ -137,22 +137,22 @@ impl MachineObserver<'_> {
             has_too_new_level: levels
                 .iter()
                 .any(|levels| has_unsupported_level(levels, machine.started_rules())),
-            had_recent_outage: self.results.had_recent_outage(self.now, self.id),
+            had_recent_outage: self.observer.had_recent_outage(self.now, self.id),
             preconditions,
         };
-        self.results.record_exit(self.now, self.id, &exit);
+        self.observer.record_exit(self.now, self.id, &exit);
     }
 
     /// The preconditions of known Kafka process-exit bugs that currently hold for this process.
     fn preconditions(&self, state: &mut MachineState, levels: &[Levels]) -> BTreeSet<Precondition> {
-        let (machine, history) = (self.machine, &self.results.history);
+        let (machine, history) = (self.machine, &self.observer.history);
         let (replica, rules) = (machine.last_process(), machine.started_rules());
         let is_restart = machine.starts() > 1;
         let has_voter_set = replica.is_some_and(|node| node.log_kraft_version() > 0);
         // Also check the committed log, because a lagging replica may not have replicated any voter set yet.
         let is_dynamic = has_voter_set
             || replica.is_some_and(|node| node.voters().voter_keys().next().is_none())
-            || last_committed_voters(self.results.invariants.logs()).is_some();
+            || last_committed_voters(self.observer.invariants.logs()).is_some();
         let is_candidate_in_last_batch_epoch = replica.is_some_and(|node| {
             node.role() == Role::Candidate && last_batch_epoch(node) == Some(node.epoch())
         });
@@ -193,7 +193,7 @@ impl MachineObserver<'_> {
             ),
             (
                 Precondition::Reformat,
-                self.results.reformatted.contains(&self.id),
+                self.observer.reformatted.contains(&self.id),
             ),
             (Precondition::Removal, has_removed_responder),
             (Precondition::VoterSetInLog, has_voter_set),
@@ -227,7 +227,7 @@ impl MachineObserver<'_> {
         self.check(invariants::Observed::SyncInterrupted { election });
         let mut last = self.machine.last_process().into_iter();
         if last.any(|node| node.role() == raft::Role::Leader && node.voters().len() == 1) {
-            let invariants = &mut self.results.invariants;
+            let invariants = &mut self.observer.invariants;
             invariants.begin_precondition(self.now, Precondition::InterruptedSoleVoter);
         }
     }
@@ -238,7 +238,7 @@ impl MachineObserver<'_> {
             self.on_interrupted_sync(state);
         }
         if self.machine.has_started_with_unsynced_log() {
-            let invariants = &mut self.results.invariants;
+            let invariants = &mut self.observer.invariants;
             invariants.begin_precondition(self.now, Precondition::LostUnsyncedTail);
         }
         let snapshot_end = latest_snapshot(self.machine).map_or(0, |id| id.offset);
@@ -248,7 +248,7 @@ impl MachineObserver<'_> {
 
     /// Records the preconditions of known bugs that become true when a process starts.
     pub(super) fn track_start(&mut self) {
-        let (history, invariants) = (&mut self.results.history, &mut self.results.invariants);
+        let (history, invariants) = (&mut self.observer.history, &mut self.observer.invariants);
         if AdminRules::of(self.machine.started_rules().release).highest_operation < TWO_PHASE_COMMIT
         {
             invariants.begin_precondition(self.now, Precondition::NoTwoPhaseCommit);
@@ -263,12 +263,12 @@ impl MachineObserver<'_> {
         let Some(voters) = voters_in(batch) else {
             return;
         };
-        let Results {
+        let Observer {
             history,
             directories,
             invariants,
             ..
-        } = self.results;
+        } = self.observer;
         history.voters_appended(batch.base_offset(), &voters, directories);
         if !history.lost_voters.is_empty() {
             invariants.begin_precondition(self.now, Precondition::KRaftVersionUpgrade);
@@ -277,7 +277,7 @@ impl MachineObserver<'_> {
 
     /// Ends the `KRaftVersionUpgrade` precondition once no committed voter is lost, that is, listed with a stale directory id.
     pub(super) fn track_lost_voters(&mut self) {
-        let (history, invariants) = (&mut self.results.history, &mut self.results.invariants);
+        let (history, invariants) = (&mut self.observer.history, &mut self.observer.invariants);
         if !history.lost_voters.is_empty()
             && let Some(voters) = last_committed_voters(invariants.logs())
         {

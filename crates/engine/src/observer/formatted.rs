@@ -17,21 +17,18 @@ impl super::Observer {
         directory: &str,
         tool: BootstrapFile,
     ) {
-        self.results
-            .disks
-            .formats
-            .insert(node, disk, directory, tool);
+        self.disks.formats.insert(node, disk, directory, tool);
     }
 
     /// Checks a metadata log directory that has a `meta.properties` after a run of the storage tool.
     pub(crate) fn check_formatted(&mut self, now: Time, machine: &Machine, directory: &str) {
-        let (node, formats) = (machine.id(), &self.results.disks.formats);
+        let (node, formats) = (machine.id(), &self.disks.formats);
         let Some([found, expected]) = &formats.found_and_expected(node, machine.disk(), directory)
         else {
             return;
         };
         if has_empty_legacy_file(machine) {
-            let invariants = &mut self.results.invariants;
+            let invariants = &mut self.invariants;
             invariants.begin_precondition(now, Precondition::EmptyLegacyFile);
         }
         let directory = UnusedDirectory {

@@ -7,10 +7,11 @@ use raft_log::batch::Batch;
 use records::NodeId;
 use releases::Release;
 use scenario::Action;
+use scenario::action::{DiskAction, NetworkAction};
 use world::{DownReason, TraceEvent};
 
 use super::detail::EventDetail;
-use super::event_data::{ActivationDecision, EventData};
+use super::event_data::{ActivationDecision, CommandKind, EventData};
 
 /// An event with its time and its node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -117,6 +118,7 @@ impl JournalEvent {
     pub(super) fn data(&self) -> EventData {
         match self {
             JournalEvent::Started(release) => EventData::Start(*release),
+            JournalEvent::Acted { action, .. } => EventData::Command(kind_of(action)),
             JournalEvent::Role(role, _) => EventData::Role(*role),
             JournalEvent::Active(_, decision) => EventData::Activation(decision.clone()),
             JournalEvent::Violation(violation) => {
@@ -188,5 +190,16 @@ impl JournalEvent {
             self,
             JournalEvent::Appended(_) | JournalEvent::HighWatermark(_) | JournalEvent::Callback(..)
         )
+    }
+}
+
+fn kind_of(action: &Action) -> CommandKind {
+    use NetworkAction::{Cut, CutOneWay, Heal, HealLink, HealOneWay, Isolate, Split};
+    match action {
+        Action::Network(
+            Cut(..) | CutOneWay(_) | Heal | Isolate(_) | HealLink(..) | HealOneWay(_) | Split(..),
+        ) => CommandKind::Connectivity,
+        Action::Disk(DiskAction::Wipe(_)) => CommandKind::Wipe,
+        _ => CommandKind::Other,
     }
 }

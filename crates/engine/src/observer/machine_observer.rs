@@ -18,12 +18,12 @@ use super::journal::JournalEvent;
 use super::log_batches::LogPart;
 use super::log_reader::LogChange;
 use super::machine_state::MachineState;
+use super::observer::Observer;
 use super::rechecks::Rechecks;
-use super::results::Results;
 
 /// Compares one machine with its last observed state, and reports the changes to the journal and the invariants.
 pub(super) struct MachineObserver<'a> {
-    pub(super) results: &'a mut Results,
+    pub(super) observer: &'a mut Observer,
     pub(super) now: Time,
     pub(super) machine: &'a Machine,
     pub(super) id: NodeId,
@@ -38,40 +38,40 @@ impl MachineObserver<'_> {
     }
 
     pub(super) fn record(&mut self, event: JournalEvent) {
-        self.results.record(self.now, Some(self.id), event);
+        self.observer.record(self.now, Some(self.id), event);
     }
 
     fn record_exit(&mut self, event: JournalEvent) {
         let down = self.machine.down_reason();
         if down.is_some_and(world::DownReason::is_error_exit) {
-            self.results.bootstraps.on_exit(self.id);
+            self.observer.bootstraps.on_exit(self.id);
         }
         let disk_crash = world::DownReason::Ended(node::Termination::CrashedAtDisk);
-        self.results.crashes_at_disk += u64::from(down == Some(&disk_crash));
+        self.observer.crashes_at_disk += u64::from(down == Some(&disk_crash));
         let data = EventData::Exit(self.machine.exit_reason());
-        self.results
+        self.observer
             .record_with_data(self.now, Some(self.id), event, data);
-        if let Some(entry) = self.results.journal.last_mut() {
+        if let Some(entry) = self.observer.journal.last_mut() {
             entry.exception = self.machine.exit_exception();
         }
     }
 
     pub(super) fn check(&mut self, event: Observed<'_>) {
-        self.results.check(self.now, self.id, event);
+        self.observer.check(self.now, self.id, event);
     }
 
     pub(super) fn rechecks<'b>(&'b mut self, node: NodeView<'b>) -> Rechecks<'b> {
         Rechecks {
-            invariants: &mut self.results.invariants,
+            invariants: &mut self.observer.invariants,
             now: self.now,
             machine: self.machine,
             node,
-            is_strict: self.results.is_strict,
+            is_strict: self.observer.is_strict,
         }
     }
 
     pub(super) fn record_comparison(&mut self, comparison: Comparison) {
-        self.results.invariants.record_comparison(comparison);
+        self.observer.invariants.record_comparison(comparison);
     }
 
     pub(super) fn observe_process(&mut self, state: &mut MachineState) {
@@ -83,23 +83,25 @@ impl MachineObserver<'_> {
             self.check(Observed::Started);
             self.track_start();
             let release = self.machine.started_rules().release;
-            self.results.invariants.record_release(self.id, release);
+            self.observer.invariants.record_release(self.id, release);
             state.is_real = node::external::ExternalNode::is_needed(
                 self.machine.started_config(),
                 self.machine.started_rules(),
             );
             if state.is_real {
-                self.results
-                    .invariants
-                    .skip_from(self.now, Skip::RealNode, Subject::Node(self.id));
+                self.observer.invariants.skip_from(
+                    self.now,
+                    Skip::RealNode,
+                    Subject::Node(self.id),
+                );
             }
             if self.machine.has_role(config::ProcessRole::Controller) {
-                self.results.bootstraps.on_start(self.id, || {
+                self.observer.bootstraps.on_start(self.id, || {
                     expected_bootstrap::formatted_records(self.machine)
                 });
             }
             if self.machine.process().is_some() {
-                self.results.disks.on_start(self.id);
+                self.observer.disks.on_start(self.id);
                 self.report_controller_process();
                 let release = self.machine.rules().release;
                 self.record(JournalEvent::Started(release));
@@ -115,7 +117,7 @@ impl MachineObserver<'_> {
         {
             self.observe_node(state, node);
             if self.machine.process().is_none() {
-                let faults = self.results.disk_faults(self.machine);
+                let faults = self.observer.disk_faults(self.machine);
                 self.rechecks(node).check_ended(state, faults);
             }
         }
@@ -131,7 +133,7 @@ impl MachineObserver<'_> {
             self.on_exit(state);
         }
         if !up && std::mem::take(&mut state.is_real) {
-            self.results
+            self.observer
                 .invariants
                 .skip_once(self.now, Skip::RealNode, Subject::Node(self.id));
         }
@@ -156,9 +158,9 @@ impl MachineObserver<'_> {
             // Read the existing log of a new process before reporting its first role.
             self.observe_log(state);
             let directory = node.directory_id();
-            self.results.directories.insert(self.id, directory);
+            self.observer.directories.insert(self.id, directory);
         }
-        if self.results.is_strict {
+        if self.observer.is_strict {
             self.check_raft_request(state, node);
         }
         self.observe_role(state, node);
@@ -188,7 +190,7 @@ impl MachineObserver<'_> {
         self.check_leadership(state, node);
         self.check_commit(state, node);
         self.observe_callbacks(state, node);
-        if self.results.is_strict {
+        if self.observer.is_strict {
             self.check_strict(state, node);
         }
         // Skip the listeners if only the raft thread ran, as in most events: that thread only enqueues work for them.
@@ -217,7 +219,7 @@ impl MachineObserver<'_> {
                 // Such a callback comes from a leader that has resigned, and so can write nothing.
                 (Some(found), LeaderPromise::UnlessResigned) => {
                     let (node, what) = (self.id, Observed::Contract(found));
-                    let invariants = &mut self.results.invariants;
+                    let invariants = &mut self.observer.invariants;
                     invariants.observe_without_consequences(self.now, &Observation { node, what });
                 }
                 _ => violation = violation.or(found),
@@ -234,13 +236,13 @@ impl MachineObserver<'_> {
                 && node.rules().storage.bootstrap_file == BootstrapFile::LegacyFile
                 && activation::classify_snapshot(self.machine, *id).1
             {
-                self.results
+                self.observer
                     .invariants
                     .record_older_server(self.now, self.id);
             }
-            let invariants = &mut self.results.invariants;
+            let invariants = &mut self.observer.invariants;
             invariants.record_callback(self.id, *listener, *callback);
-            let orders = &mut self.results.callback_orders;
+            let orders = &mut self.observer.callback_orders;
             orders.record(&mut state.last_callbacks, *listener, *callback);
             self.record(JournalEvent::Callback(*listener, *callback));
             if *listener == Listener::Controller
@@ -309,7 +311,7 @@ impl MachineObserver<'_> {
         let changes = state.log.read(self.machine, &state.listing);
         self.on_log_changes(state, previous_end, changes);
         // Index entries above this replica's high watermark can still be truncated, so they are not merged.
-        let pruned_offset = self.results.invariants.logs().pruned_before();
+        let pruned_offset = self.observer.invariants.logs().pruned_before();
         state
             .log
             .merge_before(pruned_offset.min(state.high_watermark.unwrap_or(0)));
@@ -342,7 +344,7 @@ impl MachineObserver<'_> {
                         self.track_voters(batch);
                         state.voters.append(batch);
                     }
-                    self.results.on_shared_append(self.now, self.id, batches);
+                    self.observer.on_shared_append(self.now, self.id, batches);
                 }
                 LogChange::Appended(LogPart::Single(batch)) => {
                     self.record(JournalEvent::Appended(batch.clone()));
@@ -362,7 +364,7 @@ impl MachineObserver<'_> {
         }
         // If a process crashes while becoming leader, the only evidence is that the node restarts as `Resigned`.
         if role_or_epoch_changed && matches!(role, raft::Role::Leader | raft::Role::Resigned) {
-            self.results
+            self.observer
                 .history
                 .last_led
                 .insert(self.id, (epoch, self.now));
@@ -373,8 +375,8 @@ impl MachineObserver<'_> {
             if node.model().is_some() {
                 self.record_comparison(Comparison::Activation);
             }
-            if self.results.leaders.last() != Some(&self.id) {
-                self.results.leaders.push(self.id);
+            if self.observer.leaders.last() != Some(&self.id) {
+                self.observer.leaders.push(self.id);
             }
         } else if role_or_epoch_changed {
             self.record(JournalEvent::Role(role, epoch));
@@ -402,7 +404,7 @@ impl MachineObserver<'_> {
             let (text, source) = (decision.to_string(), decision.source);
             self.record(JournalEvent::Active(activation.epoch, Box::new(decision)));
             let log_rule = node.rules().controller.empty_log_test.behaviour();
-            self.results.activations.push(ActivationRow {
+            self.observer.activations.push(ActivationRow {
                 node: self.id,
                 release: node.rules().release,
                 epoch: activation.epoch,
@@ -412,14 +414,14 @@ impl MachineObserver<'_> {
                 text,
             });
             state.bootstrap_end = (activation.bootstrap_records > 0).then_some(end_offset);
-            let log = self.results.invariants.logs().replica(self.id);
+            let log = self.observer.invariants.logs().replica(self.id);
             let is_empty = || {
                 log.is_none_or(|log| {
                     log.end_before(|batch| batch.is_control() || invariants::is_no_op(batch)) == 0
                 })
             };
             if source != invariants::SourceKind::None || is_empty() {
-                self.results.bootstraps.on_activation(
+                self.observer.bootstraps.on_activation(
                     (self.id, activation.epoch, end_offset),
                     node.voters(),
                     source,
@@ -429,7 +431,7 @@ impl MachineObserver<'_> {
             let observed =
                 expected_bootstrap::observed_activation(activation, self.machine, end_offset);
             self.check(Observed::Activated(&observed));
-            if self.results.is_strict {
+            if self.observer.is_strict {
                 self.check_activation(&observed, node);
             }
         }
@@ -440,7 +442,7 @@ impl MachineObserver<'_> {
         }
         if warnings.len() > state.warnings {
             for fault in node.logged_faults() {
-                let invariants = &mut self.results.invariants;
+                let invariants = &mut self.observer.invariants;
                 invariants.record_logged_fault(self.now, self.id, fault);
             }
         }
@@ -457,8 +459,8 @@ impl MachineObserver<'_> {
         self.record(JournalEvent::HighWatermark(offset));
         self.check(Observed::HighWatermark(offset));
         self.track_lost_voters();
-        let logs = self.results.invariants.logs();
-        self.results.bootstraps.on_high_watermark(offset, |at| {
+        let logs = self.observer.invariants.logs();
+        self.observer.bootstraps.on_high_watermark(offset, |at| {
             Some(logs.replica(self.id)?.batch_at(at)?.batch.leader_epoch())
         });
     }

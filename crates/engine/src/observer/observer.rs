@@ -1,31 +1,81 @@
-//! Detects what each event changed on a machine, records the changes in the journal, and checks the invariants.
+//! Keeps what a run has shown so far, and passes each change to the journal and the invariants.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use config::ProcessRole;
 use determinism::{Fingerprint, Time};
-use invariants::inspection::Inspection;
-use invariants::{Breach, CheckSummary, CustomInvariant, Invariants, Observed, Skip};
+use invariants::inspection::{Exit, Inspection};
+use invariants::{
+    Breach, CheckSummary, CustomInvariant, Invariants, Observation, Observed, SharedBatches, Skip,
+    Violation,
+};
 use node::Listener;
 use records::{NodeId, Uuid};
-use releases::Rules;
-use world::{Machine, SimDisk};
+use world::Machine;
 
 use super::activation::ActivationRow;
-use super::disk_changes::{DiskChange, damage_between};
+use super::callback_orders::CallbackOrders;
+use super::detail::EventDetail;
+use super::detail_tracker::DetailTracker;
 use super::event_data::{CommandKind, EventData, ResponseCode};
 use super::journal::{JournalEntry, JournalEvent};
 use super::listing::Listing;
 use super::log_reader::{self, LogChecksum};
-use super::machine_observer::MachineObserver;
 use super::machine_state::{ComparedState, MachineState};
-use super::results::Results;
+use super::rechecks::DiskFaults;
+
+/// The journal contains only this many batches from the end of a long segment that a scenario loads.
+const MAX_JOURNALED_BATCHES: usize = 50;
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct InjectedFaults {
+    /// Whether an unexpected error was injected into the current process.
+    pub(crate) was_error_injected: bool,
+    /// The number of disk errors before the current process.
+    pub(crate) earlier_errors: u64,
+}
 
 /// The last observed state of every machine, the journal and the invariants.
 #[derive(Clone, Debug, Default)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "each is switched on by itself"
+)]
 pub struct Observer {
-    machines: BTreeMap<NodeId, MachineState>,
-    pub(super) results: Results,
+    pub(super) machines: BTreeMap<NodeId, MachineState>,
+    pub(super) invariants: Invariants,
+    pub(crate) journal: Vec<JournalEntry>,
+    /// Whether the journal also records appended batches, high watermarks and listener callbacks.
+    pub(super) keeps_progress: bool,
+    /// Whether entries get their details, and the high watermarks that have one are kept.
+    pub(crate) keeps_details: bool,
+    /// Whether messages, disk operations and log progress are left out for now, and how many have been.
+    pub(crate) omits_routine: bool,
+    pub(crate) omitted_events: usize,
+    pub(super) details: DetailTracker,
+    pub(super) activations: Vec<ActivationRow>,
+    pub(crate) bootstraps: super::bootstraps::Bootstraps,
+    /// The leaders in order. A node that leads several times in a row appears once.
+    pub(crate) leaders: Vec<NodeId>,
+    pub(super) callback_orders: CallbackOrders,
+    /// The directory ids of the disks, as the latest process of each node read them.
+    pub(super) directories: BTreeMap<NodeId, Uuid>,
+    pub(super) is_strict: bool,
+    pub(super) disks: super::disk_changes::DiskChanges,
+    pub(super) history: super::quorum_history::QuorumHistory,
+    pub(super) faults: BTreeMap<NodeId, InjectedFaults>,
+    /// The nodes whose disks were formatted again after they had run.
+    pub(super) reformatted: BTreeSet<NodeId>,
+    pub(super) crashes_at_disk: u64,
+    /// The digests of the snapshots that were already checked, so that each is checked once.
+    pub(super) audited_digests: BTreeSet<u64>,
+    /// The snapshots that the last observation has found, each with its node, its end offset and its encoded records.
+    pub(super) new_snapshots: Vec<(NodeId, i64, Vec<bytes::Bytes>)>,
+    /// The digests of the snapshot files that running processes have added.
+    pub(super) seen_snapshots: BTreeSet<u64>,
+    /// Once a real node has run, each new high watermark with its time.
+    pub(super) commits: Vec<(i64, Time)>,
+    /// How many of the violations are in the journal.
+    pub(super) journaled_violations: usize,
 }
 
 impl Observer {
@@ -35,44 +85,40 @@ impl Observer {
 
     /// An observer that also checks the invariants of a [strict](Invariants::strict) run.
     pub(crate) fn strict(invariants: Invariants) -> Self {
-        let mut observer = Observer::default();
-        observer.results.invariants = invariants;
-        observer.results.is_strict = true;
-        observer
+        Observer {
+            invariants,
+            is_strict: true,
+            ..Observer::default()
+        }
     }
 
     pub(crate) fn record_injected_error(&mut self, node: NodeId) {
-        let faults = self.results.faults.entry(node).or_default();
+        let faults = self.faults.entry(node).or_default();
         faults.was_error_injected = true;
-    }
-
-    pub(crate) fn inspect(&mut self, now: Time, node: NodeId, inspection: &Inspection<'_>) {
-        self.results.inspect(now, node, inspection);
     }
 
     /// Excludes the metadata images before `offset` from the invariants that check images (SNAP-3 and BOOT-2).
     #[doc(hidden)]
     pub fn check_images_from(&mut self, offset: i64) {
-        self.results.invariants.check_images_from(offset);
+        self.invariants.check_images_from(offset);
     }
 
     /// Records that a check does not apply to a part of the run.
     pub fn skip(&mut self, skip: Skip) {
-        self.results.invariants.skip(skip);
+        self.invariants.skip(skip);
     }
 
     /// Records that a check leaves out a node at this moment.
     #[doc(hidden)]
     pub fn skip_node(&mut self, now: Time, skip: Skip, node: NodeId) {
-        self.results
-            .invariants
+        self.invariants
             .skip_once(now, skip, invariants::Subject::Node(node));
     }
 
     /// Records that a wait or an expectation tests the liveness property `id`, if there is one.
     pub(crate) fn record_liveness_check(&mut self, id: Option<&str>) {
         if let Some(id) = id {
-            self.results.invariants.record_liveness_check(id);
+            self.invariants.record_liveness_check(id);
         }
     }
 
@@ -82,15 +128,13 @@ impl Observer {
         now: Time,
         precondition: invariants::known_failures::Precondition,
     ) {
-        self.results
-            .invariants
-            .begin_precondition(now, precondition);
-        self.results.invariants.end_precondition(now, precondition);
+        self.invariants.begin_precondition(now, precondition);
+        self.invariants.end_precondition(now, precondition);
     }
 
     /// Records that the quorum is unavailable to a broker.
     pub(crate) fn record_outage(&mut self, now: Time, broker: NodeId) {
-        self.results.history.outages.insert(broker, now);
+        self.history.outages.insert(broker, now);
     }
 
     /// Records the exit of a broker that is simulated as a client only, without a machine.
@@ -100,13 +144,14 @@ impl Observer {
         broker: &node::Broker,
         fault: &node::BrokerFault,
     ) {
-        let exit = self.results.broker_exit(now, broker, fault);
-        self.results.record_exit(now, broker.id(), &exit);
+        let exit = self.broker_exit(now, broker, fault);
+        self.record_exit(now, broker.id(), &exit);
     }
 
     /// Adds all state that determines future violations and the outcome to a fingerprint. The journal is not part of that state.
     pub fn fingerprint(&self, into: &mut Fingerprint) {
-        let Results {
+        let Observer {
+            machines,
             invariants,
             directories,
             faults,
@@ -131,7 +176,7 @@ impl Observer {
             activations: _,
             leaders: _,
             callback_orders: _,
-        } = &self.results;
+        } = self;
         into.add(&(
             invariants,
             directories,
@@ -139,7 +184,7 @@ impl Observer {
             bootstraps,
         ));
         // A stopped node's state is discarded at its next start. The operation counts, the listing and `compared` only save work.
-        for (id, state) in self.machines.iter().filter(|(_, state)| state.up) {
+        for (id, state) in machines.iter().filter(|(_, state)| state.up) {
             into.add(&(
                 id,
                 MachineState {
@@ -154,30 +199,17 @@ impl Observer {
     }
 
     pub fn journal(&self) -> &[JournalEntry] {
-        &self.results.journal
+        &self.journal
     }
 
     pub fn into_journal(self) -> Vec<JournalEntry> {
-        self.results.journal
-    }
-
-    pub(crate) fn replace_journal(&mut self, journal: Vec<JournalEntry>) -> Vec<JournalEntry> {
-        std::mem::replace(&mut self.results.journal, journal)
+        self.journal
     }
 
     /// Makes the journal also record appended batches, high watermarks and listener callbacks.
     pub fn keep_progress(&mut self) {
-        self.results.keeps_progress = true;
-        self.keep_details();
-    }
-
-    /// Leaves messages, disk operations and log progress out of the journal, or records them again.
-    pub(crate) fn omit_routine_events(&mut self, omits: bool) {
-        self.results.omits_routine = omits;
-    }
-
-    pub(crate) fn omitted_events(&self) -> usize {
-        self.results.omitted_events
+        self.keeps_progress = true;
+        self.keeps_details = true;
     }
 
     /// Adds a message or a disk operation to the journal, unless routine events are left out. Returns whether it was added.
@@ -187,66 +219,52 @@ impl Observer {
         node: NodeId,
         event: world::TraceEvent,
     ) -> bool {
-        if self.results.omits_routine {
-            self.results.omitted_events += 1;
+        if self.omits_routine {
+            self.omitted_events += 1;
         } else {
-            self.record(at, node, JournalEvent::Saw(event));
+            self.record(at, Some(node), JournalEvent::Saw(event));
         }
-        !self.results.omits_routine
-    }
-
-    /// Attaches details to the entries of the journal, and keeps the high watermarks that have one.
-    pub(crate) fn keep_details(&mut self) {
-        self.results.keeps_details = true;
+        !self.omits_routine
     }
 
     /// The number of crashes that were injected at a disk operation.
     pub fn crashes_at_disk(&self) -> u64 {
-        self.results.crashes_at_disk
+        self.crashes_at_disk
     }
 
     /// When the record at `offset` was committed; `None` if no real node had run by then.
     pub(crate) fn commit_time(&self, offset: i64) -> Option<Time> {
-        let commits = &self.results.commits;
+        let commits = &self.commits;
         let index = commits.partition_point(|(end, _)| *end <= offset);
         commits.get(index).filter(|_| index > 0).map(|(_, at)| *at)
     }
 
     pub fn activations(&self) -> &[ActivationRow] {
-        &self.results.activations
+        &self.activations
     }
 
     /// How the committed bootstrap records compare with the formatted ones, and the nodes that have exited so far.
     pub fn bootstrap_outcome(&self) -> &super::BootstrapOutcome {
-        self.results.bootstraps.outcome()
+        self.bootstraps.outcome()
     }
 
     /// Whether all controllers were formatted with the same feature levels and SCRAM users.
     pub fn is_uniformly_formatted(&self) -> bool {
-        self.results.bootstraps.is_uniform()
-    }
-
-    pub(crate) fn bootstraps_mut(&mut self) -> &mut super::bootstraps::Bootstraps {
-        &mut self.results.bootstraps
+        self.bootstraps.is_uniform()
     }
 
     pub fn invariants(&self) -> &Invariants {
-        &self.results.invariants
+        &self.invariants
     }
 
     /// Adds a custom invariant, which is checked from now on.
     pub fn add_invariant(&mut self, invariant: impl CustomInvariant + 'static) {
-        self.results.invariants.add(invariant);
+        self.invariants.add(invariant);
     }
 
     /// The observed pairs of consecutive callbacks: the listener, a callback, and the callback that followed it.
     pub fn callback_orders(&self) -> impl Iterator<Item = (Listener, &'static str, &'static str)> {
-        self.results.callback_orders.pairs()
-    }
-
-    /// The leaders in order. A node that leads several times in a row appears once.
-    pub fn leaders(&self) -> &[NodeId] {
-        &self.results.leaders
+        self.callback_orders.pairs()
     }
 
     /// The checksum of a machine's metadata log. The log of a stopped node is reread, because commands may have changed it.
@@ -258,155 +276,11 @@ impl Observer {
         }
     }
 
-    /// Records that the disk of a machine was modified externally.
-    pub fn disk_replaced(&mut self, now: Time, node: NodeId) {
-        self.results.disks.record_unknown(node);
-        self.record(now, node, JournalEvent::DiskChanged);
-        self.reset_disk_state(now, node);
-    }
-
-    /// Records a command that may have changed the disk of `machine`. `before` is the disk before the command.
-    pub(crate) fn disk_changed(
-        &mut self,
-        now: Time,
-        machine: &Machine,
-        before: SimDisk,
-        change: DiskChange,
-    ) {
-        let (node, results) = (machine.id(), &mut self.results);
-        let is_unchanged = damage_between(&before, machine.disk()).is_empty();
-        results.disks.record(machine, before, change);
-        results.faults.entry(node).or_default().earlier_errors = machine.disk().errors();
-        let is_formatted = change == DiskChange::Formatted;
-        results
-            .reformatted
-            .extend((is_formatted && machine.starts() > 0).then_some(node));
-        if is_formatted {
-            results.invariants.on_format(node);
-        }
-        if is_formatted
-            && machine.has_role(ProcessRole::Controller)
-            && !results.disks.has_foreign_cluster_id(node)
-        {
-            results.disks.recovering_nodes.remove(&node);
-        } else if !is_unchanged {
-            results.disks.recovering_nodes.insert(node);
-        }
-        let data = match change {
-            DiskChange::Formatted => EventData::Format,
-            _ => EventData::None,
-        };
-        results.record_with_data(now, Some(node), JournalEvent::DiskChanged, data);
-        // Once any stopped node's disk has changed, all touched disks count as replaced: restoring backups starts a new history.
-        results.disks.touched_nodes.insert(node);
-        results
-            .disks
-            .changed_nodes
-            .extend((!is_unchanged).then_some(node));
-        if !results.disks.changed_nodes.is_empty() {
-            for node in std::mem::take(&mut results.disks.touched_nodes) {
-                self.reset_disk_state(now, node);
-            }
-        }
-    }
-
-    /// Records that the tool has formatted another log directory. The node keeps its history, so every check of it goes on.
-    pub(crate) fn directory_added(&mut self, now: Time, node: NodeId) {
-        let (event, data) = (JournalEvent::DiskChanged, EventData::AddedDirectory);
-        self.results.record_with_data(now, Some(node), event, data);
-    }
-
-    pub(crate) fn record_cluster_id(&mut self, node: NodeId, id: &str) {
-        self.results.disks.cluster_ids.insert(node, id.to_owned());
-    }
-
-    fn reset_disk_state(&mut self, now: Time, node: NodeId) {
-        // Keep the start count, or the next observation would report a new process.
-        let state = self.machines.entry(node).or_default();
-        *state = MachineState {
-            starts: state.starts,
-            ..MachineState::default()
-        };
-        self.results.directories.insert(node, Uuid::ZERO);
-        self.results.check(now, node, Observed::DiskReplaced);
-    }
-
-    /// Compares the metadata and the snapshots of all machines with the reference model (SNAP-3).
-    pub(crate) fn audit(&mut self, world: &world::World, readers: &[Rules]) {
-        self.results.audit(world, readers);
-    }
-
-    /// Compares the snapshots that the last observation has found with the reference model (SNAP-3).
-    #[inline]
-    pub(crate) fn audit_new_snapshots<'r>(&mut self, now: Time, readers: impl Fn() -> &'r [Rules]) {
-        if !self.results.new_snapshots.is_empty() {
-            for (node, end, values) in std::mem::take(&mut self.results.new_snapshots) {
-                let mut recheck = self.results.invariants.recheck(now, node);
-                recheck.audit_snapshot(end, &values, &readers);
-            }
-            self.results.record_new_violations();
-        }
-    }
-
-    /// Compares the whole state of every running process.
-    pub(crate) fn check_state<'r>(
-        &mut self,
-        world: &world::World,
-        readers: impl Fn() -> &'r [Rules],
-    ) {
-        let mut invariants = std::mem::take(&mut self.results.invariants);
-        self.results
-            .check_state(&mut invariants, &self.machines, world, readers);
-        self.results.invariants = invariants;
-        self.results.record_new_violations();
-    }
-
     /// Ends the journal with the violations that only the [`Self::final_summary`] has.
     pub(crate) fn record_final_violations(&mut self, summary: &CheckSummary) {
-        for violation in &summary.violations()[self.results.journaled_violations..] {
-            self.results.record_violation(violation);
+        for violation in &summary.violations()[self.journaled_violations..] {
+            self.record_violation(violation);
         }
-    }
-
-    /// The results that the checks would have after [`Self::check_state`].
-    pub(crate) fn final_summary<'r>(
-        &self,
-        world: &world::World,
-        readers: impl Fn() -> &'r [Rules],
-    ) -> CheckSummary {
-        let mut invariants = self.results.invariants.clone();
-        self.results
-            .check_state(&mut invariants, &self.machines, world, readers);
-        invariants.check_summary()
-    }
-
-    /// Adds an event to the journal. This is for events that [`Self::observe`] cannot derive from the machine's state.
-    pub(crate) fn record(&mut self, at: Time, node: NodeId, event: JournalEvent) {
-        self.results.record(at, Some(node), event);
-    }
-
-    /// Attaches a detail to the entry that was just recorded. `detail` is called only if details are kept.
-    pub(crate) fn add_detail(&mut self, detail: impl FnOnce() -> Option<super::EventDetail>) {
-        self.results.add_detail(detail);
-    }
-
-    pub(crate) fn record_cluster_event(&mut self, at: Time, event: JournalEvent) {
-        self.results.record(at, None, event);
-    }
-
-    pub(crate) fn record_action(
-        &mut self,
-        at: Time,
-        action: &scenario::Action,
-        text: String,
-        kind: CommandKind,
-    ) {
-        let action = Box::new(action.clone());
-        let (event, data) = (
-            JournalEvent::Acted { action, text },
-            EventData::Command(kind),
-        );
-        self.results.record_with_data(at, None, event, data);
     }
 
     pub(crate) fn record_response(
@@ -417,50 +291,119 @@ impl Observer {
         (outcome, code): (String, ResponseCode),
     ) {
         let event = JournalEvent::Answered { command, outcome };
-        self.results
-            .record_with_data(at, Some(node), event, EventData::Response(kind, code));
-    }
-
-    /// Reports an event to the invariants. This is for events that [`Self::observe`] cannot derive from the machine's state.
-    pub(crate) fn check(&mut self, now: Time, node: NodeId, event: Observed<'_>) {
-        self.results.check(now, node, event);
-    }
-
-    /// Examines a machine after an event.
-    pub fn observe(&mut self, now: Time, machine: &Machine) {
-        self.observe_after(now, machine, None);
-    }
-
-    /// Like [`Self::observe`]. `only_thread` is the only thread that has run, if that is known.
-    pub(crate) fn observe_after(
-        &mut self,
-        now: Time,
-        machine: &Machine,
-        only_thread: Option<node::Thread>,
-    ) {
-        let id = machine.id();
-        let state = self.machines.entry(id).or_default();
-        let results = &mut self.results;
-        results.new_snapshots.clear();
-        let mut observer = MachineObserver {
-            results,
-            now,
-            machine,
-            id,
-            only_thread,
-        };
-        let is_without_power = machine.process().is_none() && machine.disk().has_lost_power();
-        let power_loss_after = is_without_power.then(|| machine.starts());
-        if is_without_power && state.power_loss_after != power_loss_after {
-            observer.on_power_loss(state);
-        }
-        observer.observe_process(state);
-        state.power_loss_after = power_loss_after;
-        self.results.record_new_violations();
+        self.record_with_data(at, Some(node), event, EventData::Response(kind, code));
     }
 
     pub(crate) fn report_liveness_violation(&mut self, now: Time, id: &str, breach: Breach) {
-        self.results.invariants.report_liveness(now, id, breach);
-        self.results.record_new_violations();
+        self.invariants.report_liveness(now, id, breach);
+        self.record_new_violations();
+    }
+
+    pub(super) fn disk_faults(&self, machine: &Machine) -> DiskFaults {
+        let faults = self.faults.get(&machine.id()).copied().unwrap_or_default();
+        DiskFaults {
+            has_io_error: faults.earlier_errors != machine.disk().errors(),
+            is_edited: self.disks.has_edited_content(machine.id()),
+        }
+    }
+
+    pub(crate) fn record(&mut self, at: Time, node: Option<NodeId>, event: JournalEvent) {
+        let data = event.data();
+        self.record_with_data(at, node, event, data);
+    }
+
+    pub(super) fn record_with_data(
+        &mut self,
+        at: Time,
+        node: Option<NodeId>,
+        event: JournalEvent,
+        data: EventData,
+    ) {
+        let is_kept = self.keeps_progress && !self.omits_routine || !event.is_progress();
+        self.omitted_events += usize::from(self.omits_routine && !is_kept);
+        if is_kept || self.keeps_details {
+            let mut entry = JournalEntry {
+                at,
+                node,
+                what: event,
+                data,
+                exception: None,
+                detail: None,
+            };
+            if self.keeps_details {
+                entry.detail = self.details.detail_of(&entry).map(Box::new);
+            }
+            if is_kept || entry.detail.is_some() {
+                self.journal.push(entry);
+            }
+        }
+    }
+
+    /// Attaches a detail to the entry that was just recorded. `detail` is called only if details are kept.
+    pub(crate) fn add_detail(&mut self, detail: impl FnOnce() -> Option<EventDetail>) {
+        if self.keeps_details
+            && let Some(entry) = self.journal.last_mut()
+        {
+            entry.detail = detail().map(Box::new);
+        }
+    }
+
+    /// Reports a change on a node to the invariants, and records any violation.
+    pub(crate) fn check(&mut self, now: Time, node: NodeId, event: Observed<'_>) {
+        let committed_end = self.invariants.logs().committed_end();
+        if let Observed::HighWatermark(offset) = event
+            && offset > committed_end
+            && self.invariants.has_skipped(Skip::RealNode)
+        {
+            // The committed log begins again after every node's files were changed, and so do the times of its records.
+            if self
+                .commits
+                .last()
+                .is_some_and(|(end, _)| *end > committed_end)
+            {
+                self.commits = vec![(committed_end, now)];
+            }
+            self.commits.push((offset, now));
+        }
+        self.invariants
+            .observe(now, &Observation { node, what: event });
+        self.record_new_violations();
+    }
+
+    /// Reports an inspection to the invariants, and records any violation.
+    #[inline]
+    pub(crate) fn inspect(&mut self, now: Time, node: NodeId, inspection: &Inspection<'_>) {
+        self.invariants.inspect(now, node, inspection);
+        self.record_new_violations();
+    }
+
+    /// Reports an exit to the invariants, and records any violation.
+    pub(super) fn record_exit(&mut self, now: Time, node: NodeId, exit: &Exit) {
+        self.invariants.on_exit(now, node, exit);
+        self.record_new_violations();
+    }
+
+    /// Records and checks appended batches that come from a loaded input file, which the nodes share.
+    pub(super) fn on_shared_append(&mut self, now: Time, node: NodeId, batches: &SharedBatches) {
+        for index in batches.count().saturating_sub(MAX_JOURNALED_BATCHES)..batches.count() {
+            let batch = batches.batch(index).clone();
+            self.record(now, Some(node), JournalEvent::Appended(batch));
+        }
+        self.invariants.observe_shared(now, node, batches);
+        self.record_new_violations();
+    }
+
+    /// Adds the violations to the journal that it does not have yet.
+    #[inline]
+    pub(super) fn record_new_violations(&mut self) {
+        while let Some(violation) = self.invariants.violations().get(self.journaled_violations) {
+            self.record_violation(&violation.clone());
+        }
+    }
+
+    fn record_violation(&mut self, violation: &Violation) {
+        let event = JournalEvent::Violation(Box::new(violation.clone()));
+        self.record(violation.at, violation.node, event);
+        self.journaled_violations += 1;
     }
 }

@@ -149,7 +149,7 @@ impl MachineObserver<'_> {
 
     /// Passes on the voters in the snapshot of a new process, and its records if they were committed before the run.
     fn report_initial_snapshot(&mut self, latest: Option<OffsetAndEpoch>) {
-        let invariants = &mut self.results.invariants;
+        let invariants = &mut self.observer.invariants;
         if let Some(id) = latest {
             let voters = activation::snapshot_voters(self.machine, id);
             invariants.set_initial_voters(self.id, id.offset, voters.as_ref());
@@ -187,7 +187,7 @@ impl MachineObserver<'_> {
             Callback::Commit(_, last) => *position = last.saturating_add(1),
             Callback::LoadSnapshot(id) => (*position, *snapshot_epoch) = (id.offset, id.epoch),
             Callback::LeaderChange(change) if change.is_leader(self.machine.id()) => {
-                let log = self.results.invariants.logs().replica(self.machine.id())?;
+                let log = self.observer.invariants.logs().replica(self.machine.id())?;
                 let reached_epoch = log
                     .batch_at(*position - 1)
                     .map_or(*snapshot_epoch, |stored| stored.batch.leader_epoch());
@@ -224,7 +224,7 @@ impl MachineObserver<'_> {
         let file = activation::snapshot_file(self.machine, id);
         let values: Vec<_> = activation::data_values(&file).collect();
         let (voters, records) = if self
-            .results
+            .observer
             .invariants
             .needs_records_of_checkpoint(id.offset, values.iter())
         {
@@ -238,10 +238,10 @@ impl MachineObserver<'_> {
             records: &records,
         });
         if id.offset > 0 && !file.is_empty() {
-            self.results
+            self.observer
                 .new_snapshots
                 .push((self.id, id.offset, values));
-            self.results
+            self.observer
                 .seen_snapshots
                 .insert(super::rechecks::digest(&file));
         }
@@ -267,7 +267,7 @@ impl MachineObserver<'_> {
         let intact_voters: Vec<NodeId> = voters
             .iter()
             .filter(|key| {
-                let on_disk = self.results.directories.get(&key.id).copied();
+                let on_disk = self.observer.directories.get(&key.id).copied();
                 key.directory_id.is_none() || on_disk.is_none() || key.directory_id == on_disk
             })
             .map(|key| key.id)
@@ -276,7 +276,7 @@ impl MachineObserver<'_> {
             offset,
             voters: Voters::new(voters.len(), &intact_voters),
         });
-        if self.results.is_strict {
+        if self.observer.is_strict {
             let epoch = node.epoch();
             self.report_fact(Fact::LeaderCommittedIn { offset, epoch });
         }

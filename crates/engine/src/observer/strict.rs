@@ -9,13 +9,13 @@ use super::activation::{bootstrap_files, data_records};
 use super::disk_changes::FileState;
 use super::machine_observer::MachineObserver;
 use super::machine_state::MachineState;
+use super::observer::InjectedFaults;
 use super::process_views::{advertised_features, log_files};
 use super::rechecks::disk_excuse;
-use super::results::InjectedFaults;
 
 impl MachineObserver<'_> {
     pub(super) fn inspect(&mut self, inspection: &Inspection<'_>) {
-        self.results.inspect(self.now, self.id, inspection);
+        self.observer.inspect(self.now, self.id, inspection);
     }
 
     pub(super) fn report_fact(&mut self, fact: Fact<'_>) {
@@ -23,7 +23,7 @@ impl MachineObserver<'_> {
     }
 
     pub(super) fn injected_faults(&mut self) -> &mut InjectedFaults {
-        self.results.faults.entry(self.id).or_default()
+        self.observer.faults.entry(self.id).or_default()
     }
 
     pub(super) fn has_io_error(&mut self) -> bool {
@@ -32,11 +32,13 @@ impl MachineObserver<'_> {
 
     /// Whether a disk fault of this node explains why its controller has renounced while raft leads. If so, records the skip.
     fn has_renounced_for_its_disk(&mut self, state: &MachineState, node: NodeView<'_>) -> bool {
-        let has_fault = self.has_io_error() || self.results.disks.has_edited_content(self.id);
+        let has_fault = self.has_io_error() || self.observer.disks.has_edited_content(self.id);
         if has_fault && node.role() == Role::Leader && state.claim_epoch == Some(node.epoch()) {
-            self.results
-                .invariants
-                .skip_once(self.now, Skip::Renunciation, Subject::Node(self.id));
+            self.observer.invariants.skip_once(
+                self.now,
+                Skip::Renunciation,
+                Subject::Node(self.id),
+            );
         }
         has_fault
     }
@@ -65,7 +67,7 @@ impl MachineObserver<'_> {
     /// Reports that a process has started or ended, if it is a controller.
     pub(super) fn report_controller_process(&mut self) {
         let server = self.machine.started_config().server();
-        if self.results.is_strict && server.has_role(config::ProcessRole::Controller) {
+        if self.observer.is_strict && server.has_role(config::ProcessRole::Controller) {
             let table = self.machine.started_rules().features;
             let levels = self
                 .machine
@@ -78,15 +80,15 @@ impl MachineObserver<'_> {
     /// Reports an activation to the promises about metadata.
     pub(super) fn check_activation(&mut self, activation: &ObservedActivation, node: NodeView<'_>) {
         let files = (activation.source != SourceKind::None).then(|| {
-            let given = self.results.disks.bootstrap_files.get(&self.id).cloned();
+            let given = self.observer.disks.bootstrap_files.get(&self.id).cloned();
             given
                 .unwrap_or_else(|| bootstrap_files(self.machine))
                 .map(|file| data_records(&file).collect::<Vec<_>>())
         });
         let others = files
             .is_some()
-            .then(|| self.results.disks.formatted_records_except(self.id));
-        let format = self.results.disks.formats.of(self.id);
+            .then(|| self.observer.disks.formatted_records_except(self.id));
+        let format = self.observer.disks.formats.of(self.id);
         let format = format.filter(|_| files.is_some()).cloned();
         self.inspect(&Inspection::Activated {
             epoch: activation.epoch,
@@ -126,7 +128,7 @@ impl MachineObserver<'_> {
             .replica
             .update((node.voters_offset(), node.log_start_offset()))
         {
-            let faults = self.results.disk_faults(self.machine);
+            let faults = self.observer.disk_faults(self.machine);
             self.rechecks(node).check_replica(state, faults);
         }
     }
@@ -140,10 +142,10 @@ impl MachineObserver<'_> {
             stored_voters: &state.voters.sorted_ids(self.machine),
             files: log_files(self.machine, node),
         };
-        let faults = self.results.disk_faults(self.machine);
+        let faults = self.observer.disk_faults(self.machine);
         self.check_advertised_features(node);
         if disk_excuse(state, faults).is_some() {
-            let invariants = &mut self.results.invariants;
+            let invariants = &mut self.observer.invariants;
             state.checked.has_matched_edited_files =
                 invariants.inspect_damaged(self.now, self.id, &fact);
         } else {
@@ -161,13 +163,13 @@ impl MachineObserver<'_> {
 
     /// Ends the excuse that changed files give a node, once it is part of the quorum again and has overwritten them.
     fn forget_overwritten_damage(&mut self, node: NodeView<'_>) {
-        if self.results.disks.has_damage(self.id)
+        if self.observer.disks.has_damage(self.id)
             && node.leader().is_some()
-            && node.high_watermark() >= Some(self.results.invariants.logs().committed_end())
-            && self.results.disks.recovering_nodes.contains(&self.id)
+            && node.high_watermark() >= Some(self.observer.invariants.logs().committed_end())
+            && self.observer.disks.recovering_nodes.contains(&self.id)
         {
             let (epoch, log_end) = (node.epoch(), node.log_end_offset());
-            self.results.disks.forget_overwritten(
+            self.observer.disks.forget_overwritten(
                 self.id,
                 FileState { epoch, log_end },
                 node.log_start_offset(),

@@ -92,7 +92,7 @@ impl<'l, 's> Executor<'l, 's> {
             progress: options.detail.progress || prints_journal,
             ..options.detail
         });
-        run.observer_mut().keep_details();
+        run.observer_mut().keeps_details = true;
         run.effects.is_tracked = true;
         run.shared_files = options.shared_files.clone();
         run.spec.echo = options.echo;

@@ -83,7 +83,7 @@ impl ExternalRun {
 
     fn record(&mut self, event: JournalEvent) {
         let now = self.run.now();
-        self.run.observer_mut().record(now, self.id, event);
+        self.run.observer_mut().record(now, Some(self.id), event);
     }
 
     /// Builds the outcome, listing each peer as a node with no configuration or files. The caller supplies the run hash and event count.

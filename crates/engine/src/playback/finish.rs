@@ -102,7 +102,7 @@ impl ScenarioAgent {
         let observer = run.observer();
         ScenarioOutcome {
             title: self.title,
-            omitted_events: observer.omitted_events(),
+            omitted_events: observer.omitted_events,
             mismatches,
             printed: output.printed,
             began: output.journal_starts,

@@ -106,8 +106,7 @@ impl History {
     pub fn state_with_journal(&self, stop: usize) -> Run {
         let mut run = self.state(stop);
         let journal_len = self.stops[stop].entries.end;
-        run.observer_mut()
-            .replace_journal(self.outcome.journal[..journal_len].to_vec());
+        run.observer_mut().journal = self.outcome.journal[..journal_len].to_vec();
         run
     }
 

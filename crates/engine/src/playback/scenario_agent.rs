@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use determinism::Time;
 use records::NodeId;
-use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
+use scenario::action::{Action, ClientAction, RELEASE_VERSION};
 use scenario::command::Command;
 use scenario::condition::Polarity;
 use scenario::limits::{MAX_EVENTS, MAX_PRINTED_BYTES, MAX_TRACE_EVENTS, MAX_WAITING};
@@ -22,7 +22,7 @@ use super::supervisor::{Order, Restart, Supervisor};
 use super::violation_filter::ViolationFilter;
 use crate::describe::escape_unprintable;
 use crate::judge::{ExpectedFailures, Policy};
-use crate::observer::{CommandKind, Importance};
+use crate::observer::{Importance, JournalEvent};
 use crate::run::{Agent, Effect, Refusal, Run, StalledNode, Truth};
 
 /// A command that waits for its time or its condition.
@@ -131,17 +131,6 @@ impl Agent for ScenarioAgent {
     }
 }
 
-fn kind_of(action: &Action) -> CommandKind {
-    use NetworkAction::{Cut, CutOneWay, Heal, HealLink, HealOneWay, Isolate, Split};
-    match action {
-        Action::Network(
-            Cut(..) | CutOneWay(_) | Heal | Isolate(_) | HealLink(..) | HealOneWay(_) | Split(..),
-        ) => CommandKind::Connectivity,
-        Action::Disk(DiskAction::Wipe(_)) => CommandKind::Wipe,
-        _ => CommandKind::Other,
-    }
-}
-
 /// The error for an exceeded limit. The executor adds the position of the current command.
 fn limit_error(message: String) -> Result<(), Problem> {
     Err(Problem::new(0..0, message).with_suggestion("docs/limits.md lists the main limits"))
@@ -167,7 +156,7 @@ impl ScenarioAgent {
         if let Some(recorder) = &mut self.recorder {
             let abridgement = self.abridgement.as_ref();
             let omits = abridgement.is_some_and(|limit| limit.omits_now(run));
-            run.observer_mut().omit_routine_events(omits);
+            run.observer_mut().omits_routine = omits;
             if !omits || point != SavePoint::Iteration {
                 recorder.observe(run, point);
             }
@@ -230,9 +219,11 @@ impl ScenarioAgent {
     ) -> Result<(), Problem> {
         if self.recorder.is_some() {
             let now = run.now();
-            let command = run.spec().echo(action);
-            run.observer_mut()
-                .record_action(now, action, command, kind_of(action));
+            let event = JournalEvent::Acted {
+                action: Box::new(action.clone()),
+                text: run.spec().echo(action),
+            };
+            run.observer_mut().record(now, None, event);
         }
         if let Action::Client(ClientAction::UpdateFeature { feature, .. }) = action
             && feature.value != RELEASE_VERSION

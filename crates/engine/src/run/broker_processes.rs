@@ -101,7 +101,7 @@ impl Run {
             }
         };
         if let Some(event) = event {
-            self.observer.record_cluster_event(now, event);
+            self.observer.record(now, None, event);
         }
         if let Some(fault) = self.machineless_brokers.all[&id].fault.clone() {
             self.record_outages();

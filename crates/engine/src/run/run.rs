@@ -360,9 +360,9 @@ impl Run {
 
     /// A clone with an empty journal. Its cost does not depend on the length of the run.
     pub(crate) fn clone_without_journal(&mut self) -> Run {
-        let journal = self.observer.replace_journal(Vec::new());
+        let journal = std::mem::take(&mut self.observer.journal);
         let clone = self.clone();
-        self.observer.replace_journal(journal);
+        self.observer.journal = journal;
         clone
     }
 

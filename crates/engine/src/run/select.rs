@@ -137,7 +137,7 @@ impl Run {
 
     fn old_leader(&self) -> Option<NodeId> {
         let current_leader = self.leader();
-        let mut past_leaders = self.observer.leaders().iter().rev().copied();
+        let mut past_leaders = self.observer.leaders.iter().rev().copied();
         past_leaders.find(|id| Some(*id) != current_leader)
     }
 

@@ -150,7 +150,7 @@ impl Run {
         if let Some(slot) = self.world.disk_mut(id) {
             *slot = disk;
         }
-        self.observer.bootstraps_mut().forget(id);
+        self.observer.bootstraps.forget(id);
         self.report_disk_change(id, before, change);
         Ok(())
     }
@@ -173,7 +173,7 @@ impl Run {
         }
         if self.observer.bootstrap_outcome().source.is_some() {
             let logs = self.world.machines().map(log_reader::batches);
-            self.observer.bootstraps_mut().disk_changed(logs);
+            self.observer.bootstraps.disk_changed(logs);
         }
     }
 

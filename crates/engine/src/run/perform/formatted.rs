@@ -183,7 +183,7 @@ impl Run {
         let legacy = legacy_records(machine);
         let is_legacy = rules.storage.bootstrap_file == BootstrapFile::LegacyFile;
         self.observer
-            .bootstraps_mut()
+            .bootstraps
             .on_format(id, if is_legacy { &legacy } else { &checkpoint });
         let records = [legacy, checkpoint].concat();
         let disk = FormattedDisk {
