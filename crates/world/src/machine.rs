@@ -1,3 +1,4 @@
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use determinism::Time;
@@ -131,7 +132,7 @@ pub struct Machine {
     /// When each replica last fetched from this machine.
     pub(super) fetches: Vec<(NodeId, Time)>,
     /// When each replica's last `BeginQuorumEpoch` response arrived.
-    pub(super) epoch_responses: Vec<(NodeId, Time)>,
+    pub(super) epoch_responses: BTreeMap<NodeId, Time>,
     /// The last epoch whose leader has accepted an `UpdateRaftVoter` request of the current process.
     pub(super) voter_update_epoch: Option<i32>,
     pub(super) sent_requests: SentRequests,
@@ -225,7 +226,7 @@ impl Machine {
             busy_until: Time::ZERO,
             resumed_at: Time::ZERO,
             fetches: Vec::new(),
-            epoch_responses: Vec::new(),
+            epoch_responses: BTreeMap::new(),
             voter_update_epoch: None,
             sent_requests: SentRequests::default(),
             last_error: None,
@@ -402,13 +403,8 @@ impl Machine {
 
     /// The arrival time of each replica's last `BeginQuorumEpoch` response.
     #[doc(hidden)]
-    pub fn epoch_responses(&self) -> &[(NodeId, Time)] {
+    pub fn epoch_responses(&self) -> &BTreeMap<NodeId, Time> {
         &self.epoch_responses
-    }
-
-    pub(super) fn record_epoch_response(&mut self, replica: NodeId, now: Time) {
-        self.epoch_responses.retain(|(id, _)| *id != replica);
-        self.epoch_responses.push((replica, now));
     }
 
     /// Whether the last process has started on a log that was not durable.

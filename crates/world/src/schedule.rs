@@ -391,7 +391,7 @@ fn note_contact(
     if is_follower_request(payload) {
         machine.record_fetch(from, now);
     } else if is_begin_epoch_response(payload) {
-        machine.record_epoch_response(from, now);
+        machine.epoch_responses.insert(from, now);
     } else if let Some(epoch) = super::activity::voter_update_epoch(payload) {
         machine.voter_update_epoch = Some(epoch);
     }

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use determinism::Time;
 use invariants::inspection::Inspection;
-use invariants::observation::ObservedImage;
 use invariants::{CheckSummary, Invariants};
 use releases::Rules;
-use world::{FaultEffect, Machine, World};
+use world::{FaultEffect, World};
 
 use super::activation::{data_values, snapshot_file};
 use super::observer::Observer;
+use super::process_views::observed_image;
 use super::rechecks::{Rechecks, digest};
 
 impl Observer {
@@ -68,7 +68,11 @@ impl Observer {
             };
             let faults = self.disk_faults(machine);
             rechecks.check_all(state, faults);
-            let was_changed = self.disks.has_damage(machine.id()) || has_silent_fault(machine);
+            // An ignored sync or a flipped bit may have changed a file, although no system call has failed.
+            let has_silent_fault = [FaultEffect::IgnoreSync, FaultEffect::FlipBit(0)]
+                .iter()
+                .any(|effect| machine.disk().has_fired(effect));
+            let was_changed = self.disks.has_damage(machine.id()) || has_silent_fault;
             rechecks.audit_snapshots(
                 |digest| !self.seen_snapshots.contains(&digest),
                 (was_changed, faults),
@@ -85,13 +89,7 @@ impl Observer {
                 continue;
             };
             if let Some(loader) = node.loader().filter(|loader| loader.is_complete) {
-                let image = loader.image;
-                let observed = ObservedImage {
-                    offset: loader.offset,
-                    hash: image.hash(),
-                    image,
-                    rules: node.rules(),
-                };
+                let observed = observed_image(node, loader.offset, loader.image);
                 if audited_images.insert((observed.offset, observed.hash)) {
                     let inspection = Inspection::AuditedImage(observed);
                     self.inspect(now, node.id(), &inspection);
@@ -116,14 +114,4 @@ impl Observer {
             }
         }
     }
-}
-
-/// Whether an ignored sync or a flipped bit may have changed a file, although no system call has failed.
-fn has_silent_fault(machine: &Machine) -> bool {
-    let silent = [
-        FaultEffect::IgnoreSync.name(),
-        FaultEffect::FlipBit(0).name(),
-    ];
-    let mut fired = machine.disk().fired_faults().iter();
-    fired.any(|(kind, _)| silent.contains(kind))
 }

@@ -8,6 +8,8 @@ use quorum_controller::ErrorCode;
 use raft::message::Errors;
 use releases::Release;
 
+use crate::describe::counted;
+
 /// The structured data behind the text of a journal entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -110,8 +112,7 @@ impl ActivationDecision {
                 return parts.join(", ");
             }
         };
-        let count = self.bootstrap_records;
-        let noun = if count == 1 { "record" } else { "records" };
+        let records = counted(self.bootstrap_records as u64, "bootstrap record");
         let atomicity = if self.in_transaction {
             "in a transaction"
         } else {
@@ -119,7 +120,7 @@ impl ActivationDecision {
         };
         let version = &self.metadata_version;
         parts.push(format!(
-            "{count} bootstrap {noun} from {origin}, {atomicity}, metadata.version {version}"
+            "{records} from {origin}, {atomicity}, metadata.version {version}"
         ));
         parts.join(", ")
     }

@@ -86,6 +86,12 @@ impl Observer {
 }
 
 impl MachineObserver<'_> {
+    fn begin_precondition(&mut self, precondition: Precondition) {
+        self.observer
+            .invariants
+            .begin_precondition(self.now, precondition);
+    }
+
     /// Reports a process that has ended or failed to start to the invariants, with the context of its exit.
     pub(super) fn on_exit(&mut self, state: &mut MachineState) {
         let machine = self.machine;
@@ -110,22 +116,15 @@ impl MachineObserver<'_> {
         let mut damage = self.observer.disks.damage_of(self.id);
         damage.extend(has_io_error.then_some(Damage::IoError));
         // A dropped fsync or a flipped bit is silent corruption: no system call fails, but the process reads wrong bytes.
-        let has_fired = |effect: FaultEffect| {
-            machine
-                .disk()
-                .fired_faults()
-                .iter()
-                .any(|(kind, _)| *kind == effect.name())
-        };
-        if has_fired(FaultEffect::IgnoreSync)
-            || (has_io_error && has_fired(FaultEffect::FlipBit(0)))
+        let disk = machine.disk();
+        if disk.has_fired(&FaultEffect::IgnoreSync)
+            || (has_io_error && disk.has_fired(&FaultEffect::FlipBit(0)))
         {
             damage.extend([Damage::Election, Damage::Content]);
         }
         let is_refused_start = matches!(down, DownReason::Refused(_));
         if is_refused_start && has_empty_legacy_file(machine) {
-            let invariants = &mut self.observer.invariants;
-            invariants.begin_precondition(self.now, Precondition::EmptyLegacyFile);
+            self.begin_precondition(Precondition::EmptyLegacyFile);
         }
         let mut preconditions = self.preconditions(state, &levels);
         preconditions.extend(self.mechanisms_of_exit(state, reason, is_refused_start));
@@ -227,8 +226,7 @@ impl MachineObserver<'_> {
         self.check(invariants::Observed::SyncInterrupted { election });
         let mut last = self.machine.last_process().into_iter();
         if last.any(|node| node.role() == raft::Role::Leader && node.voters().len() == 1) {
-            let invariants = &mut self.observer.invariants;
-            invariants.begin_precondition(self.now, Precondition::InterruptedSoleVoter);
+            self.begin_precondition(Precondition::InterruptedSoleVoter);
         }
     }
 
@@ -238,8 +236,7 @@ impl MachineObserver<'_> {
             self.on_interrupted_sync(state);
         }
         if self.machine.has_started_with_unsynced_log() {
-            let invariants = &mut self.observer.invariants;
-            invariants.begin_precondition(self.now, Precondition::LostUnsyncedTail);
+            self.begin_precondition(Precondition::LostUnsyncedTail);
         }
         let snapshot_end = latest_snapshot(self.machine).map_or(0, |id| id.offset);
         let end = log_reader::end_offset(self.machine).max(snapshot_end);
@@ -248,14 +245,13 @@ impl MachineObserver<'_> {
 
     /// Records the preconditions of known bugs that become true when a process starts.
     pub(super) fn track_start(&mut self) {
-        let (history, invariants) = (&mut self.observer.history, &mut self.observer.invariants);
         if AdminRules::of(self.machine.started_rules().release).highest_operation < TWO_PHASE_COMMIT
         {
-            invariants.begin_precondition(self.now, Precondition::NoTwoPhaseCommit);
+            self.begin_precondition(Precondition::NoTwoPhaseCommit);
         }
         let line = self.machine.started_rules().features.line;
-        if *history.first_line.get_or_insert(line) != line {
-            invariants.begin_precondition(self.now, Precondition::MixedReleases);
+        if *self.observer.history.first_line.get_or_insert(line) != line {
+            self.begin_precondition(Precondition::MixedReleases);
         }
     }
 
@@ -263,15 +259,10 @@ impl MachineObserver<'_> {
         let Some(voters) = voters_in(batch) else {
             return;
         };
-        let Observer {
-            history,
-            directories,
-            invariants,
-            ..
-        } = self.observer;
-        history.voters_appended(batch.base_offset(), &voters, directories);
+        let history = &mut self.observer.history;
+        history.voters_appended(batch.base_offset(), &voters, &self.observer.directories);
         if !history.lost_voters.is_empty() {
-            invariants.begin_precondition(self.now, Precondition::KRaftVersionUpgrade);
+            self.begin_precondition(Precondition::KRaftVersionUpgrade);
         }
     }
 

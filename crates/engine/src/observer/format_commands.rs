@@ -55,13 +55,12 @@ impl FormatCommands {
             files: read(disk, directory, tool),
             is_edited: false,
         };
-        let is_used = false;
         self.0.insert(
             node,
             Entry {
                 command,
                 tool,
-                is_used,
+                is_used: false,
             },
         );
     }

@@ -28,8 +28,8 @@ impl super::Observer {
             return;
         };
         if has_empty_legacy_file(machine) {
-            let invariants = &mut self.invariants;
-            invariants.begin_precondition(now, Precondition::EmptyLegacyFile);
+            self.invariants
+                .begin_precondition(now, Precondition::EmptyLegacyFile);
         }
         let directory = UnusedDirectory {
             path: directory,

@@ -46,8 +46,8 @@ impl MachineObserver<'_> {
         if down.is_some_and(world::DownReason::is_error_exit) {
             self.observer.bootstraps.on_exit(self.id);
         }
-        let disk_crash = world::DownReason::Ended(node::Termination::CrashedAtDisk);
-        self.observer.crashes_at_disk += u64::from(down == Some(&disk_crash));
+        self.observer.crashes_at_disk +=
+            u64::from(down.is_some_and(world::DownReason::crashed_at_disk));
         let data = EventData::Exit(self.machine.exit_reason());
         self.observer
             .record_with_data(self.now, Some(self.id), event, data);

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use image::MetadataImage;
 use invariants::inspection::LogFiles;
+use invariants::observation::ObservedImage;
 use node::NodeView;
 use records::feature::METADATA_VERSION;
 use releases::controller::CheckpointState;
@@ -62,4 +64,18 @@ pub(super) fn is_stable_at_snapshot_end(
             .checked
             .loaded_snapshot
             .is_some_and(|id| id.offset == stable)
+}
+
+/// A node's metadata at an offset, in the form that the invariants take.
+pub(super) fn observed_image<'a>(
+    node: NodeView<'a>,
+    offset: i64,
+    image: &'a MetadataImage,
+) -> ObservedImage<'a> {
+    ObservedImage {
+        offset,
+        hash: image.hash(),
+        image,
+        rules: node.rules(),
+    }
 }

@@ -3,7 +3,6 @@
 
 use bytes::Bytes;
 use determinism::{Digest, Time};
-use image::MetadataImage;
 use invariants::observation::ObservedImage;
 use invariants::{Invariants, Observed, Recheck, Skip};
 use node::{Lifecycle, Listener, Node, NodeView};
@@ -14,7 +13,9 @@ use world::{DownReason, Machine};
 use super::activation::{data_values, snapshot_file};
 use super::expected_bootstrap;
 use super::machine_state::MachineState;
-use super::process_views::{advertised_features, is_stable_at_snapshot_end, log_files};
+use super::process_views::{
+    advertised_features, is_stable_at_snapshot_end, log_files, observed_image,
+};
 
 /// What the disk of a machine has suffered, as far as it excuses a difference.
 #[derive(Clone, Copy, Debug)]
@@ -41,15 +42,6 @@ impl<'a> Rechecks<'a> {
 
     pub(super) fn skip(&mut self, skip: Skip) {
         self.recheck().skip(skip);
-    }
-
-    fn view(&self, offset: i64, image: &'a MetadataImage) -> ObservedImage<'a> {
-        ObservedImage {
-            offset,
-            hash: image.hash(),
-            image,
-            rules: self.node.rules(),
-        }
     }
 
     /// Compares the voters and the epochs with the files (DUR-3).
@@ -110,7 +102,7 @@ impl<'a> Rechecks<'a> {
         if let Some(view) = self.loader_image() {
             self.recheck().image(Observed::Image, view);
             if let Some((image, offset)) = self.node.broker().and_then(node::Broker::metadata) {
-                let view = self.view(offset, image);
+                let view = observed_image(self.node, offset, image);
                 self.recheck().image(Observed::BrokerImage, view);
             }
         }
@@ -195,7 +187,7 @@ impl<'a> Rechecks<'a> {
 
     fn loader_image(&self) -> Option<ObservedImage<'a>> {
         let loader = self.node.loader().filter(|loader| loader.is_complete)?;
-        Some(self.view(loader.offset, loader.image))
+        Some(observed_image(self.node, loader.offset, loader.image))
     }
 
     /// The controller's stable state, with the offset of the last record that it must have.
@@ -204,12 +196,16 @@ impl<'a> Rechecks<'a> {
     /// does no harm until the controller has replayed the record and reverts to the saved state.
     fn stable_image(&self, state: &MachineState) -> Option<ObservedImage<'a>> {
         if let Some((offset, image)) = self.node.reported_stable_state() {
-            return Some(self.view(offset, image));
+            return Some(observed_image(self.node, offset, image));
         }
         if let Some((end, image)) = self.node.reported_state_at_snapshot_end() {
             let has_reverted = state.compared.reverts.has_reverted_to(end);
             let is_current = has_reverted && !self.has_delivered_data_after(state, end);
-            return Some(self.view(end - i64::from(!is_current), image));
+            return Some(observed_image(
+                self.node,
+                end - i64::from(!is_current),
+                image,
+            ));
         }
         let controller = self.node.model().and_then(Node::controller)?;
         let offsets = controller.offsets();
@@ -220,11 +216,15 @@ impl<'a> Rechecks<'a> {
             && offsets.transaction_start_offset().is_none()
             && offsets.last_committed_offset() == stable;
         if is_all_stable && controller.image().hash() != saved.hash() {
-            return Some(self.view(stable, controller.image()));
+            return Some(observed_image(self.node, stable, controller.image()));
         }
         let lacks_record = is_stable_at_snapshot_end(state, self.node, stable)
             && !state.compared.reverts.has_reverted_to(stable);
-        Some(self.view(stable - i64::from(lacks_record), saved))
+        Some(observed_image(
+            self.node,
+            stable - i64::from(lacks_record),
+            saved,
+        ))
     }
 
     /// Whether raft has given the controller a metadata record after `offset`. A real node reports a large state only now and then.

@@ -2,10 +2,9 @@
 
 use determinism::Time;
 use disk::Disk as _;
-use image::MetadataImage;
 use invariants::check_quorum::CHECK_INTERVAL_MS;
 use invariants::inspection::Fact;
-use invariants::observation::{ElectionState, Leadership, LogStartState, ObservedImage, Voters};
+use invariants::observation::{ElectionState, Leadership, LogStartState, Voters};
 use invariants::{Comparison, Observed, Skip};
 use listener::ContractViolation;
 use node::{Callback, Listener, NodeView};
@@ -16,7 +15,7 @@ use super::activation;
 use super::journal::JournalEvent;
 use super::machine_observer::MachineObserver;
 use super::machine_state::{LeaderState, MachineState};
-use super::process_views::is_stable_at_snapshot_end;
+use super::process_views::{is_stable_at_snapshot_end, observed_image};
 
 /// Every run replays the initial snapshot once for each release, so a larger one would slow down rehearsals.
 const MAX_REPLAYED_SNAPSHOT_BYTES: usize = 1 << 20;
@@ -290,7 +289,7 @@ impl MachineObserver<'_> {
             if offset != state.checked.image_offset {
                 state.checked.image_offset = offset;
                 state.compared.image.update((offset, loader.image.hash()));
-                self.report_image(Observed::Image, offset, loader.image, node);
+                self.check(Observed::Image(observed_image(node, offset, loader.image)));
             }
         }
         let stable = self.check_stable_state(state, node);
@@ -327,7 +326,7 @@ impl MachineObserver<'_> {
             && let Some(image) = image
         {
             state.compared.stable.update((stable, image.hash()));
-            self.report_image(Observed::Stable, stable, image, node);
+            self.check(Observed::Stable(observed_image(node, stable, image)));
         }
         Some(stable)
     }
@@ -353,22 +352,7 @@ impl MachineObserver<'_> {
             && node.loader().is_some_and(|loader| loader.is_complete)
             && state.broker_offset.replace(offset) != Some(offset)
         {
-            self.report_image(Observed::BrokerImage, offset, image, node);
+            self.check(Observed::BrokerImage(observed_image(node, offset, image)));
         }
-    }
-
-    fn report_image<'b>(
-        &mut self,
-        variant: fn(ObservedImage<'b>) -> Observed<'b>,
-        offset: i64,
-        image: &'b MetadataImage,
-        node: NodeView<'b>,
-    ) {
-        self.check(variant(ObservedImage {
-            offset,
-            hash: image.hash(),
-            image,
-            rules: node.rules(),
-        }));
     }
 }

@@ -7,7 +7,7 @@ use imbl::OrdMap;
 
 use super::changes::Changes;
 use super::content::FileContent;
-use super::fault::DiskFault;
+use super::fault::{DiskFault, FaultEffect};
 use super::file::{File, FileId, Mode};
 use super::names::{DirEntry, descendants, is_root, is_shareable, normalize, prefix_of};
 use super::sync_state::{EntryChange, UnfinishedSyncs, WriteBack};
@@ -104,6 +104,13 @@ impl SimDisk {
     /// The number of operations that failed or returned a wrong result. Crashes do not count.
     pub fn errors(&self) -> u64 {
         self.errors
+    }
+
+    /// Whether a fault has fired whose effect is of this kind.
+    pub fn has_fired(&self, effect: &FaultEffect) -> bool {
+        self.fired_faults
+            .iter()
+            .any(|(kind, _)| *kind == effect.name())
     }
 
     pub(super) fn record_fault(&mut self, kind: &'static str, operation: Operation) {
