@@ -8,7 +8,9 @@ pub struct Direction {
 }
 
 impl Direction {
-    pub(crate) fn reversed(self) -> Self {
+    /// The opposite direction of the same link.
+    #[must_use]
+    pub fn reversed(self) -> Self {
         let Direction { from, to } = self;
         Direction { from: to, to: from }
     }

@@ -63,7 +63,7 @@ pub use environment::Environment;
 pub use last_error::LastError;
 pub use machine::{DownReason, EPOCH_MS, Machine};
 pub use message_rule::MessageRule;
-pub use message_summary::MessageSummary;
+pub use message_summary::{MessageSummary, controller_error};
 pub use network::{DnsResult, LinkState, Network, SendOutcome, Traffic};
 pub use pending_message::PendingMessage;
 pub use process::STOP_TIMEOUT;

@@ -4,7 +4,7 @@ use std::fmt;
 
 use node::{Payload, error_code};
 use protocol::controller::HeartbeatReply;
-use quorum_controller::{ControllerRequest, ControllerResponse};
+use quorum_controller::{ControllerRequest, ControllerResponse, RequestError};
 use raft::message::{Errors, FetchPartitionResponse, Request, Response};
 use records::OffsetAndEpoch;
 
@@ -106,13 +106,7 @@ pub(super) fn first_error(payload: &Payload) -> Option<Errors> {
         },
         Payload::RegistrationReply { outcome, .. }
         | Payload::UpdateFeaturesReply { outcome, .. }
-        | Payload::ControllerReply { outcome, .. } => match outcome {
-            Ok(ControllerResponse::Features(results)) => {
-                error_code(results.values().find_map(|result| result.as_ref().err())?)
-            }
-            Ok(response) => response.first_error()?.error.into(),
-            Err(error) => error_code(error),
-        },
+        | Payload::ControllerReply { outcome, .. } => controller_error(outcome)?,
         _ => return None,
     };
     (error != Errors::NONE).then_some(error)
@@ -267,5 +261,17 @@ impl Content {
             Content::HeartbeatResult(_) => "heartbeat, unfenced".to_owned(),
             Content::Operation(name) => name.to_owned(),
         })
+    }
+}
+
+/// The error of a controller's response, or else that of its first refused item.
+pub fn controller_error(outcome: &Result<ControllerResponse, RequestError>) -> Option<Errors> {
+    match outcome {
+        Ok(ControllerResponse::Features(results)) => results
+            .values()
+            .find_map(|result| result.as_ref().err())
+            .map(error_code),
+        Ok(response) => Some(response.first_error()?.error.into()),
+        Err(error) => Some(error_code(error)),
     }
 }

@@ -431,22 +431,19 @@ impl Network {
     ) -> Option<Time> {
         let link = self.links.get(&direction).cloned();
         let send_time = link.map_or(now, |mut link| link.transmit(now, size));
-        let mut latency = send_time.since(now) + self.longest_delay(direction);
-        let rules = self.rules.iter().map(|(rule, _)| rule);
-        for rule in rules.filter(|rule| rule.after == 0 && rule.matches(direction, kinds)) {
-            match rule.fate {
-                MessageFault::Delayed(delay) => latency += delay,
-                MessageFault::Dropped | MessageFault::Stranded(_) => return None,
-            }
-        }
-        (self.state(direction) == LinkState::Open).then_some(latency)
+        Some(send_time.since(now) + self.delay_under_rules(direction, kinds, 1)?)
     }
 
     /// The lasting delay of these kinds of messages; `None` if all of them are lost. Faults that end by themselves do not count.
     pub(crate) fn lasting_delay(&self, direction: Direction, kinds: &[&str]) -> Option<Time> {
+        self.delay_under_rules(direction, kinds, u64::MAX)
+    }
+
+    /// The longest delay under the rules that apply to at least the next `count` messages; `None` if these are lost.
+    fn delay_under_rules(&self, direction: Direction, kinds: &[&str], count: u64) -> Option<Time> {
         let mut delay = self.longest_delay(direction);
         let rules = self.rules.iter().map(|(rule, _)| rule);
-        let lasting = rules.filter(|rule| rule.after == 0 && rule.count == u64::MAX);
+        let lasting = rules.filter(|rule| rule.after == 0 && rule.count >= count);
         for rule in lasting.filter(|rule| rule.matches(direction, kinds)) {
             match rule.fate {
                 MessageFault::Delayed(extra) => delay += extra,

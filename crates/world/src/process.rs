@@ -157,10 +157,7 @@ impl World {
         }
         self.write_back(id);
         if let Some(machine) = self.machine_mut(id) {
-            match torn_write_seed {
-                Some(seed) => machine.disk.torn_power_loss(seed),
-                None => machine.disk.power_loss(),
-            }
+            machine.disk.lose_unsynced(torn_write_seed);
         }
         self.terminate(id, DownReason::Killed);
     }

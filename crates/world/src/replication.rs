@@ -18,13 +18,16 @@ impl World {
     /// Whether a fetch that the follower sends now would return records before it times out.
     pub fn can_fetch(&self, follower: NodeView<'_>, leader: NodeView<'_>) -> bool {
         let (from, to) = (follower.id(), leader.id());
-        let (to_leader, to_follower) = (Direction { from, to }, Direction { from: to, to: from });
+        let to_leader = Direction { from, to };
         let latency = |direction, message_kinds: &[&str]| {
             self.network
                 .latency(self.now, direction, message_kinds, FETCH_BYTES)
         };
         let request_latency = latency(to_leader, &["fetch-request"]);
-        let response_latency = latency(to_follower, &["fetch-response", "data-fetch-response"]);
+        let response_latency = latency(
+            to_leader.reversed(),
+            &["fetch-response", "data-fetch-response"],
+        );
         let quorum = &follower.config().server().quorum;
         let timeout = millis(quorum.request_timeout_ms.min(quorum.fetch_timeout_ms));
         request_latency

@@ -223,18 +223,8 @@ impl World {
         !self.trace.events.is_empty()
     }
 
-    /// The recorded events since the last call, in order.
-    pub fn take_trace(&mut self) -> Vec<(Time, NodeId, TraceEvent)> {
-        let events = self.take_summarized_trace().into_iter();
-        events
-            .map(|(at, node, event, _)| (at, node, event))
-            .collect()
-    }
-
-    /// Like [`Self::take_trace`], with the summary of each message if [`TraceOptions::progress`] is set.
-    pub fn take_summarized_trace(
-        &mut self,
-    ) -> Vec<(Time, NodeId, TraceEvent, Option<crate::MessageSummary>)> {
+    /// The recorded events since the last call, in order, with the summary of each message if [`TraceOptions::progress`] is set.
+    pub fn take_trace(&mut self) -> Vec<(Time, NodeId, TraceEvent, Option<crate::MessageSummary>)> {
         std::mem::take(&mut self.trace.events)
     }
 

@@ -4,7 +4,7 @@ use invariants::observation::{AdminChange, AdminOutcome};
 use quorum_controller::request::{
     ConfigChange, ConfigOperation, ConfigResource, Execution, ResourceKind,
 };
-use quorum_controller::{ControllerRequest, ControllerResponse, RequestError, UpdateFeatures};
+use quorum_controller::{ControllerRequest, RequestError, UpdateFeatures};
 use raft::message::{Request, Response};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::{NodeId, ReplicaKey};
@@ -115,20 +115,13 @@ pub(super) fn classify_response(response: &AdminResponse) -> AdminOutcome {
             Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed),
         ) => AdminOutcome::from_code(changed.error_code),
         AdminResponse::Features(outcome) | AdminResponse::Controller(outcome) => match outcome {
-            Ok(ControllerResponse::Features(results)) if results.values().any(Result::is_err) => {
-                AdminOutcome::Refused
-            }
-            Ok(ControllerResponse::Features(_)) => AdminOutcome::Confirmed,
-            Ok(response) => match response.first_error() {
-                Some(_) => AdminOutcome::Refused,
-                None => AdminOutcome::Confirmed,
-            },
+            Ok(_) if world::controller_error(outcome).is_none() => AdminOutcome::Confirmed,
             Err(
                 RequestError::NotController { .. }
                 | RequestError::TimedOut
                 | RequestError::Unknown(_),
             ) => AdminOutcome::Inconclusive,
-            Err(_) => AdminOutcome::Refused,
+            _ => AdminOutcome::Refused,
         },
         AdminResponse::Raft(_) | AdminResponse::Told(_) | AdminResponse::Disconnected => {
             AdminOutcome::Inconclusive

@@ -42,16 +42,9 @@ pub(super) fn first_error_code(response: &AdminResponse) -> Errors {
             partition.map_or(response.error_code, |quorum| quorum.error_code)
         }
         AdminResponse::Raft(response) => response.top_level_error(),
-        AdminResponse::Features(outcome) | AdminResponse::Controller(outcome) => match outcome {
-            Ok(ControllerResponse::Features(results)) => {
-                let refusal = results.values().find_map(|result| result.as_ref().err());
-                refusal.map_or(Errors::NONE, error_code)
-            }
-            Ok(response) => response
-                .first_error()
-                .map_or(Errors::NONE, |error| Errors(error.error.code())),
-            Err(error) => error_code(error),
-        },
+        AdminResponse::Features(outcome) | AdminResponse::Controller(outcome) => {
+            world::controller_error(outcome).unwrap_or(Errors::NONE)
+        }
     }
 }
 

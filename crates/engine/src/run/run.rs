@@ -262,7 +262,7 @@ impl Run {
         if !self.world.has_trace() {
             return;
         }
-        for (at, node, traced, summary) in self.world.take_summarized_trace() {
+        for (at, node, traced, summary) in self.world.take_trace() {
             if self.observer.record_trace_event(at, node, traced) {
                 self.trace_events += 1;
                 self.observer

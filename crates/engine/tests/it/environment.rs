@@ -67,7 +67,7 @@ fn elected(environment: Environment) -> (World, Direction) {
 /// Each attempt to send a fetch request in this direction: its time since the first attempt, and whether it was lost.
 fn fetch_attempts(world: &mut World, direction: Direction) -> Vec<(u64, bool)> {
     let (mut attempts, mut first) = (Vec::new(), None);
-    for (at, from, event) in world.take_trace() {
+    for (at, from, event, _) in world.take_trace() {
         if let TraceEvent::Lost { to, kind } | TraceEvent::Sent { to, kind, .. } = event
             && (Direction { from, to }, kind) == (direction, "fetch-request")
         {
@@ -139,7 +139,7 @@ fn a_refused_connection_backs_off() {
         let (mut world, direction) = elected(environment);
         world.crash(direction.to);
         run_for(&mut world, ms(1_400));
-        let is_attempt = |(_, from, event): &(Time, NodeId, TraceEvent)| match event {
+        let is_attempt = |(_, from, event, _): &(Time, NodeId, TraceEvent, _)| match event {
             TraceEvent::Disconnected { to, reason } => {
                 (*from, *to, *reason) == (direction.from, direction.to, Disconnection::Refused)
             }

@@ -5,7 +5,7 @@ use disk::{NamePattern, Operation};
 pub enum FaultEffect {
     /// The process dies just before the operation.
     Crash,
-    /// The machine loses power just before the operation. `Some` holds the seed for [`crate::SimDisk::torn_power_loss`];
+    /// The machine loses power just before the operation. `Some` holds the seed that selects the unsynced data that survives;
     /// `None` loses all unsynced data.
     PowerLoss(Option<u64>),
     /// The file system returns an error with this message.

@@ -1,7 +1,6 @@
 //! Fires the armed faults of a disk.
 
 use bytes::Bytes;
-use determinism::Rng;
 use disk::{DiskError, DiskState, Operation, Result};
 
 use super::fault::FaultEffect;
@@ -127,7 +126,7 @@ impl SimDisk {
                 Err(DiskError::Crash)
             }
             FaultEffect::PowerLoss(seed) => {
-                self.lose_unsynced(seed.map(Rng::from_seed));
+                self.lose_unsynced(seed);
                 self.crash_state = CrashState::Crashed;
                 Err(DiskError::Crash)
             }

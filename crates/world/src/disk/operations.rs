@@ -6,10 +6,19 @@ use disk::{
     path as paths,
 };
 
-use super::file::{File, Mode};
+use super::file::{File, FileId, Mode};
 use super::injection::NO_SPACE;
 use super::names::{DirEntry, children, descendants, is_root, normalize, prefix_of};
 use super::sim_disk::SimDisk;
+
+impl SimDisk {
+    /// Begins an operation on a file that must exist.
+    fn open(&mut self, operation: Operation, path: &str) -> Result<FileId> {
+        let path = &*normalize(path);
+        self.check_faults(operation, path)?;
+        self.existing_file(operation, path)
+    }
+}
 
 impl Disk for SimDisk {
     fn list(&mut self, dir: &str) -> Result<Vec<Entry>> {
@@ -174,17 +183,13 @@ impl Disk for SimDisk {
     }
 
     fn read(&mut self, path: &str) -> Result<Bytes> {
-        let path = &*normalize(path);
-        self.check_faults(Operation::Read, path)?;
-        let id = self.existing_file(Operation::Read, path)?;
+        let id = self.open(Operation::Read, path)?;
         let bytes = self.read_file(id);
         Ok(self.apply_flip(bytes))
     }
 
     fn read_extents(&mut self, path: &str) -> Result<Vec<Bytes>> {
-        let path = &*normalize(path);
-        self.check_faults(Operation::Read, path)?;
-        let id = self.existing_file(Operation::Read, path)?;
+        let id = self.open(Operation::Read, path)?;
         if self.pending_flip.is_some() {
             let bytes = self.read_file(id);
             return Ok(vec![self.apply_flip(bytes)]);
@@ -198,9 +203,7 @@ impl Disk for SimDisk {
     }
 
     fn read_at(&mut self, path: &str, position: u64, length: u64) -> Result<Bytes> {
-        let path = &*normalize(path);
-        self.check_faults(Operation::Read, path)?;
-        let id = self.existing_file(Operation::Read, path)?;
+        let id = self.open(Operation::Read, path)?;
         let bytes = self.file_mut(id).written.read_at(position, length);
         Ok(self.apply_flip(bytes))
     }
@@ -227,9 +230,7 @@ impl Disk for SimDisk {
     }
 
     fn set_read_only(&mut self, path: &str) -> Result<()> {
-        let path = &*normalize(path);
-        self.check_faults(Operation::SetReadOnly, path)?;
-        let id = self.existing_file(Operation::SetReadOnly, path)?;
+        let id = self.open(Operation::SetReadOnly, path)?;
         self.file_mut(id).mode = Mode::ReadOnly;
         Ok(())
     }

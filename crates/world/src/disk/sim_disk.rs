@@ -172,13 +172,10 @@ impl SimDisk {
         self.lose_unsynced(None);
     }
 
-    /// Simulates a power loss in which some unsynced data survives. `seed` selects a prefix of the bytes appended to each file,
+    /// Like [`Self::power_loss`]. A seed selects what survives: a prefix of the bytes appended to each file,
     /// and a prefix of the directory changes.
-    pub fn torn_power_loss(&mut self, seed: u64) {
-        self.lose_unsynced(Some(Rng::from_seed(seed)));
-    }
-
-    pub(super) fn lose_unsynced(&mut self, mut rng: Option<Rng>) {
+    pub(crate) fn lose_unsynced(&mut self, torn_write_seed: Option<u64>) {
+        let mut rng = torn_write_seed.map(Rng::from_seed);
         self.has_lost_power = true;
         self.finish_syncs();
         self.changes.invalidate(self.operations);

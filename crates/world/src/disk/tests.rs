@@ -56,9 +56,9 @@ fn a_torn_power_loss_can_keep_any_prefix() {
     let mut outcomes = BTreeSet::new();
     for seed in 0..200 {
         let mut torn = d.clone();
-        torn.torn_power_loss(seed);
+        torn.lose_unsynced(Some(seed));
         let mut replay = d.clone();
-        replay.torn_power_loss(seed);
+        replay.lose_unsynced(Some(seed));
         let files = torn.files_below("/d");
         assert_eq!(files, replay.files_below("/d"));
         let (name, content) = files[0].clone();
@@ -235,7 +235,7 @@ fn a_torn_power_loss_leaves_no_file_without_its_directory() {
         d.remove_dir("/d/a").unwrap();
         d.create_dir_all("/d/a").unwrap();
         d.create("/d/a/c").unwrap();
-        d.torn_power_loss(seed);
+        d.lose_unsynced(Some(seed));
         assert!(d.peek("/d/a/c").is_none() || d.list("/d/a").is_ok());
     }
 }

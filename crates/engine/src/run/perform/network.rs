@@ -22,10 +22,6 @@ pub(crate) fn links_between(sources: &[NodeId], targets: &[NodeId]) -> Vec<Direc
     links.filter(|link| link.from != link.to).collect()
 }
 
-fn reversed(Direction { from, to }: Direction) -> Direction {
-    Direction { from: to, to: from }
-}
-
 impl Run {
     pub(in crate::run) fn perform_network(&mut self, action: &NetworkAction) {
         let repaired = match action {
@@ -200,7 +196,7 @@ impl Run {
             None => links_between(&self.all_nodes(), &self.all_nodes()),
         };
         if link.is_some() && !is_one_way {
-            directions.extend(directions.clone().into_iter().map(reversed));
+            directions.extend(directions.clone().into_iter().map(Direction::reversed));
         }
         if directions
             .iter()
@@ -230,7 +226,7 @@ impl Run {
         let is_connected = |link: &Direction| {
             self.world.has_requests_between(link.from, link.to)
                 || is_fetching(*link)
-                || is_fetching(reversed(*link))
+                || is_fetching(link.reversed())
         };
         if !links.iter().any(is_connected) {
             self.effects.no_effect(
@@ -330,7 +326,7 @@ impl Run {
     fn cut_between(&mut self, first: &[NodeId], other: &[NodeId]) {
         self.warn_if_no_link(first, other);
         let links = links_between(first, other).into_iter();
-        self.cut(links.flat_map(|link| [link, reversed(link)]).collect());
+        self.cut(links.flat_map(|link| [link, link.reversed()]).collect());
     }
 
     /// Warns if two sides have no link between them. If a side is empty, there was already a warning.
