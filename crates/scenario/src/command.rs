@@ -1,7 +1,5 @@
 //! Parses, prints and classifies a scenario [`Command`].
 
-use std::fmt;
-
 use determinism::Time;
 use releases::Release;
 use winnow::combinator::{alt, opt};
@@ -236,28 +234,4 @@ fn action(input: &mut Input<'_>) -> ParseResult<Action> {
         client.map(Action::Client),
     ))
     .parse_next(input)
-}
-
-impl fmt::Display for Action {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Action::Disk(action) => action.fmt(f),
-            Action::Process(action) => action.fmt(f),
-            Action::Network(action) => action.fmt(f),
-            Action::Machine(action) => action.fmt(f),
-            Action::Client(action) => action.fmt(f),
-        }
-    }
-}
-
-impl fmt::Display for Command {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Command::Declaration(command) => command.fmt(f),
-            Command::Action(command) => command.fmt(f),
-            Command::Timing(command) => command.fmt(f),
-            Command::Inspection(command) => command.fmt(f),
-            Command::Assertion(command) => command.fmt(f),
-        }
-    }
 }

@@ -109,7 +109,8 @@ impl PartitionState {
 }
 
 /// A predicate on the state of the simulated cluster.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Fact {
     /// This controller, or any controller, is active and has completed its activation.
     Active(Option<Spanned<NodeSelector>>),

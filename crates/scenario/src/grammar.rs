@@ -11,6 +11,7 @@ use determinism::Time;
 use records::NodeId;
 use releases::Release;
 use strum::VariantArray;
+use winnow::ModalParser;
 use winnow::combinator::{alt, cut_err, preceded};
 use winnow::error::{EmptyError, ErrMode};
 use winnow::prelude::*;
@@ -70,8 +71,8 @@ pub(crate) fn refuse<T>(
 
 /// Runs `parser` for a nested command, and enforces [`MAX_DEPTH`].
 pub(crate) fn nested<'t, T>(
-    mut parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
-) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
+    mut parser: impl ModalParser<Input<'t>, T, EmptyError>,
+) -> impl ModalParser<Input<'t>, T, EmptyError> {
     move |input: &mut Input<'t>| {
         if let Some(token) = input.peek_token()
             && input.state.depth >= MAX_DEPTH
@@ -92,14 +93,14 @@ pub(crate) fn nesting_error(span: Span) -> Problem {
 
 pub(crate) fn keyword<'t>(
     word: &'static str,
-) -> impl Parser<Input<'t>, Span, ErrMode<EmptyError>> + Copy {
+) -> impl ModalParser<Input<'t>, Span, EmptyError> + Copy {
     keyword_expecting(word, Expected::Word(word))
 }
 
 fn keyword_expecting<'t>(
     word: &'static str,
     expected: Expected,
-) -> impl Parser<Input<'t>, Span, ErrMode<EmptyError>> + Copy {
+) -> impl ModalParser<Input<'t>, Span, EmptyError> + Copy {
     move |input: &mut Input<'t>| match peek_word(input) {
         Some((token, span)) if token == word => {
             input.next_token();
@@ -112,16 +113,16 @@ fn keyword_expecting<'t>(
 /// Parses the keyword `word`, and then runs `parser`. Once the keyword has matched, there is no backtracking.
 pub(crate) fn after<'t, T>(
     word: &'static str,
-    parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
-) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
+    parser: impl ModalParser<Input<'t>, T, EmptyError>,
+) -> impl ModalParser<Input<'t>, T, EmptyError> {
     preceded(keyword(word), cut_err(parser))
 }
 
 /// Like [`after`], for a keyword with an alias. Errors may suggest the alias, but do not list it.
 pub(crate) fn after_either<'t, T>(
     [word, alias]: [&'static str; 2],
-    parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
-) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
+    parser: impl ModalParser<Input<'t>, T, EmptyError>,
+) -> impl ModalParser<Input<'t>, T, EmptyError> {
     let alias = keyword_expecting(alias, Expected::Candidate(alias));
     preceded(alt((keyword(word), alias)), cut_err(parser))
 }
@@ -143,8 +144,8 @@ pub(crate) fn word_of_kind<'t, T>(
 
 /// Runs `parser`, and attaches the span of its first token to the result.
 pub(crate) fn spanned<'t, T>(
-    mut parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
-) -> impl Parser<Input<'t>, Spanned<T>, ErrMode<EmptyError>> {
+    mut parser: impl ModalParser<Input<'t>, T, EmptyError>,
+) -> impl ModalParser<Input<'t>, Spanned<T>, EmptyError> {
     move |input: &mut Input<'t>| {
         let span = input.peek_token().map(|token| token.span.clone());
         let value = parser.parse_next(input)?;
@@ -157,7 +158,7 @@ pub(crate) fn one_of<'t, T: Copy>(
     kind: &'static str,
     choices: &'static [T],
     name: impl Fn(T) -> &'static str,
-) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
+) -> impl ModalParser<Input<'t>, T, EmptyError> {
     move |input: &mut Input<'t>| {
         let find = |word| choices.iter().find(|choice| name(**choice) == word);
         let token = word_of_kind(input, kind, find);
@@ -173,7 +174,7 @@ pub(crate) fn one_of<'t, T: Copy>(
 /// Parses the name of a variant. `kind` describes it in errors.
 pub(crate) fn variant<'t, T: VariantArray + Copy + Into<&'static str>>(
     kind: &'static str,
-) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
+) -> impl ModalParser<Input<'t>, T, EmptyError> {
     one_of(kind, T::VARIANTS, T::into)
 }
 
@@ -181,7 +182,7 @@ pub(crate) fn variant<'t, T: VariantArray + Copy + Into<&'static str>>(
 pub(crate) fn from_table<'t, T: Copy>(
     kind: &'static str,
     table: &'static [(&'static str, T)],
-) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
+) -> impl ModalParser<Input<'t>, T, EmptyError> {
     one_of(kind, table, |(name, _)| name).map(|(_, value)| value)
 }
 
@@ -194,7 +195,7 @@ pub(crate) fn flag<'t>(name: &'static str) -> impl FnMut(&mut Input<'t>) -> Pars
 pub(crate) fn known_name<'t, I: Iterator<Item = &'static str>>(
     kind: &'static str,
     words: fn() -> I,
-) -> impl Parser<Input<'t>, String, ErrMode<EmptyError>> {
+) -> impl ModalParser<Input<'t>, String, EmptyError> {
     move |input: &mut Input<'t>| {
         let token = text_of_kind(input, kind, |text| words().find(|word| *word == text));
         if token.is_err() {
@@ -228,14 +229,12 @@ pub(crate) fn end_of_line(input: &mut Input<'_>) -> ParseResult<()> {
 /// Parses any word or quoted text. `kind` describes it in errors.
 pub(crate) fn text<'t>(
     kind: &'static str,
-) -> impl Parser<Input<'t>, Spanned<String>, ErrMode<EmptyError>> {
+) -> impl ModalParser<Input<'t>, Spanned<String>, EmptyError> {
     move |input: &mut Input<'t>| text_of_kind(input, kind, |text| Some(text.to_owned()))
 }
 
 /// Like [`text`], where every character counts as written, as in a title or in a value of `server.properties`.
-pub(crate) fn verbatim<'t>(
-    kind: &'static str,
-) -> impl Parser<Input<'t>, String, ErrMode<EmptyError>> {
+pub(crate) fn verbatim<'t>(kind: &'static str) -> impl ModalParser<Input<'t>, String, EmptyError> {
     move |input: &mut Input<'t>| match peek_word(input) {
         Some((word, _)) => {
             input.next_token();
@@ -298,7 +297,7 @@ impl Number for NonZeroU32 {
 /// Parses a whole number. `kind` describes it in errors.
 pub(crate) fn number<'t, N: Number>(
     kind: &'static str,
-) -> impl Parser<Input<'t>, N, ErrMode<EmptyError>> {
+) -> impl ModalParser<Input<'t>, N, EmptyError> {
     move |input: &mut Input<'t>| {
         let token = word_of_kind(input, kind, |word| word.parse().ok());
         token

@@ -29,15 +29,20 @@ pub use protocol::delivery::MessageFault;
 pub use zone::ZoneName;
 
 /// An action that changes the world at one moment.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, strum::Display)]
 pub enum Action {
     /// A change to the disks of stopped nodes.
+    #[strum(transparent)]
     Disk(DiskAction),
+    #[strum(transparent)]
     Process(ProcessAction),
+    #[strum(transparent)]
     Network(NetworkAction),
     /// A change to a machine's clock or disk while its process keeps running.
+    #[strum(transparent)]
     Machine(MachineAction),
     /// A request from an admin client or a simulated broker.
+    #[strum(transparent)]
     Client(ClientAction),
 }
 

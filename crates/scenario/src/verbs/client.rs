@@ -7,12 +7,13 @@ use winnow::prelude::*;
 
 use super::metadata::{execution, request};
 use super::metadata_text::named;
+use super::process::on_release;
 use crate::Span;
 use crate::action::{ClientAction, CompoundError, CompoundRequest, MetadataRequest, UpgradeType};
 use crate::grammar::{
-    Input, ParseResult, after, after_either, flag, keyword, node_number, number, refuse, release,
-    spanned, text,
+    Input, ParseResult, after, after_either, flag, keyword, number, refuse, release, spanned, text,
 };
+use crate::metadata_syntax::broker;
 use crate::nodes::node;
 use crate::token::{optional, word_or_quoted};
 
@@ -93,9 +94,9 @@ fn other_request(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     alt((
         request,
         after_either(["inject-error", "meet-bug"], empty).value(ClientAction::InjectException),
-        after("start-broker", (node_number, opt(after("on", release))))
-            .map(|(id, release)| ClientAction::StartBroker(id.value, release)),
-        after("stop-broker", node_number).map(|id| ClientAction::StopBroker(id.value)),
+        after("start-broker", (broker, on_release))
+            .map(|(id, release)| ClientAction::StartBroker(id, release)),
+        after("stop-broker", broker).map(ClientAction::StopBroker),
         after("delete-topic", (topic(), flag("by-id"))).map(|(name, is_by_id)| {
             if is_by_id {
                 ClientAction::Metadata(MetadataRequest::DeleteTopicById(name.value))

@@ -9,17 +9,22 @@ use crate::action::{ClientAction, Declaration, NodeSelector, Nodes};
 use crate::{Action, Condition, Spanned};
 
 /// One command of the language.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, strum::Display)]
 pub enum Command {
     /// Configures the simulated cluster.
+    #[strum(transparent)]
     Declaration(Declaration),
     /// Changes the cluster instantaneously.
+    #[strum(transparent)]
     Action(Action),
     /// Advances simulated time, or schedules another command.
+    #[strum(transparent)]
     Timing(Timing),
     /// Prints cluster state.
+    #[strum(transparent)]
     Inspection(Inspection),
     /// Checks the cluster, as `expect` and `never` do.
+    #[strum(transparent)]
     Assertion(Assertion),
 }
 
