@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use raft_log::SourceKind;
-use winnow::combinator::{alt, cut_err, empty, opt, peek, preceded, separated};
+use winnow::combinator::{alt, cut_err, empty, opt, peek, preceded, separated, seq};
 use winnow::prelude::*;
 
 use super::file_ref::file_ref;
@@ -119,13 +119,14 @@ fn role_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
         after("active", opt(group.node())).map(Fact::Active),
         after("claimed", opt(group.node())).map(Fact::Claimed),
         after("leader", opt(group.node())).map(Fact::Leader),
-        after("leads", (node_number, after("epoch", number("an epoch"))))
-            .map(|(node, epoch)| Fact::Leads(node, epoch)),
+        after(
+            "leads",
+            seq!(Fact::Leads(node_number, after("epoch", number("an epoch")))),
+        ),
         after_either(
             ["advanced", "moved-on"],
-            (nodes, after("beyond", number("an offset"))),
-        )
-        .map(|(nodes, offset)| Fact::MovedOn(nodes, offset)),
+            seq!(Fact::MovedOn(nodes, after("beyond", number("an offset")))),
+        ),
         after("voter", alt((voter_id, node.map(Fact::Voters)))),
         after(
             "non-voter",
@@ -136,48 +137,66 @@ fn role_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
 }
 
 fn process_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
-    let state = variant("a state of partitions");
     alt((
         after("running", group.nodes()).map(Fact::Running),
         after("down", group.nodes()).map(Fact::Down),
-        after("exited", (group.nodes(), opt(quoted_text)))
-            .map(|(nodes, reason)| Fact::Exited(nodes, reason)),
+        after(
+            "exited",
+            seq!(Fact::Exited(group.nodes(), opt(quoted_text))),
+        ),
         after("registered", group.nodes()).map(Fact::Registered),
         after("unfenced", group.nodes()).map(Fact::Unfenced),
         after("in-isr", group.nodes()).map(Fact::InIsr),
         after("fenced", group.nodes()).map(Fact::Fenced),
-        after("partitions", (state, count)).map(|(state, count)| Fact::Partitions(state, count)),
+        after(
+            "partitions",
+            seq!(Fact::Partitions(variant("a state of partitions"), count)),
+        ),
     ))
     .parse_next(input)
 }
 
 fn offset_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
     let micros = || time.map(|time| i64::try_from(time.as_micros()).unwrap_or(i64::MAX));
-    let record_type = known_name("a record type", names::record_types);
     alt((
         after("epoch", count).map(Fact::Epoch),
         after("elections", count).map(Fact::Elections),
         after("outage", bound(micros)).map(Fact::Outage),
-        after("log-end", (count, group.on())).map(|(count, on)| Fact::LogEnd(count, on)),
-        after_either(["committed", "high-watermark"], (count, group.on()))
-            .map(|(count, on)| Fact::Committed(count, on)),
-        after("bootstrap-records", (count, on)).map(|(n, on)| Fact::BootstrapRecords(n, on)),
-        after("records", (record_type, count, group.on()))
-            .map(|(name, count, on)| Fact::Records(name, count, on)),
+        after("log-end", seq!(Fact::LogEnd(count, group.on()))),
+        after_either(
+            ["committed", "high-watermark"],
+            seq!(Fact::Committed(count, group.on())),
+        ),
+        after("bootstrap-records", seq!(Fact::BootstrapRecords(count, on))),
+        after(
+            "records",
+            seq!(Fact::Records(
+                known_name("a record type", names::record_types),
+                count,
+                group.on()
+            )),
+        ),
     ))
     .parse_next(input)
 }
 
 fn metadata_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
-    let source = from_table("a bootstrap source", &SourceKind::NAMES);
     let level = super::grammar::feature_level;
     alt((
-        after("metadata-version", (opt(known_version), group.on()))
-            .map(|(version, on)| Fact::MetadataVersion(version, on)),
+        after(
+            "metadata-version",
+            seq!(Fact::MetadataVersion(opt(known_version), group.on())),
+        ),
         after("feature", (level, group.on()))
             .map(|((name, level), on)| Fact::Feature(name, level, on)),
-        after("source", (source, on)).map(|(source, on)| Fact::Source(source, on)),
-        (entity, group.on()).map(|(entity, on)| Fact::Exists(Box::new(entity), on)),
+        after(
+            "source",
+            seq!(Fact::Source(
+                from_table("a bootstrap source", &SourceKind::NAMES),
+                on
+            )),
+        ),
+        seq!(Fact::Exists(entity.map(Box::new), group.on())),
     ))
     .parse_next(input)
 }

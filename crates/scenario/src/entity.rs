@@ -1,43 +1,46 @@
 //! Parses the [`Entity`] of a condition: a topic, partition, config, ACL or SCRAM user, written as in the request that creates it.
 
 use records::NodeId;
-use winnow::combinator::{alt, opt};
+use winnow::combinator::{alt, opt, seq};
 use winnow::error::EmptyError;
 use winnow::prelude::*;
 
 use crate::condition::{Count, Entity};
 use crate::grammar::{Input, ParseResult, after, keyword, number};
-use crate::metadata_syntax::{acl, broker, config_resource, mechanism, partition, word};
+use crate::metadata_syntax::{acl, broker, config_resource, mechanism, partition, topic, word};
 use crate::nodes::node_numbers;
 
 pub(crate) fn entity(input: &mut Input<'_>) -> ParseResult<Entity> {
-    let partitions = opt(after("partitions", count));
-    let iterations = opt(after("iterations", number("a number of iterations")));
     alt((
-        after("topic", (word("a topic"), partitions))
-            .map(|(name, partitions)| Entity::Topic { name, partitions }),
+        after(
+            "topic",
+            seq!(Entity::Topic {
+                name: topic,
+                partitions: opt(after("partitions", count))
+            }),
+        ),
         after("partition", partition_entity),
         after("config", config),
         after("acl", acl).map(Entity::Acl),
-        after("scram-user", (word("a user"), opt(mechanism), iterations)).map(
-            |(name, mechanism, iterations)| Entity::ScramUser {
-                name,
-                mechanism,
-                iterations,
-            },
+        after(
+            "scram-user",
+            seq!(Entity::ScramUser {
+                name: word("a user"),
+                mechanism: opt(mechanism),
+                iterations: opt(after("iterations", number("a number of iterations")))
+            }),
         ),
     ))
     .parse_next(input)
 }
 
 fn partition_entity(input: &mut Input<'_>) -> ParseResult<Entity> {
-    let (topic, index) = partition(input)?;
     let leader = alt((broker, keyword("none").value(NodeId(-1))));
     let members = node_numbers.map(|ids| ids.into_iter().map(|id| id.value).collect());
     let isr = alt((members, keyword("none").value(Vec::new())));
     Ok(Entity::Partition {
-        topic,
-        index,
+        topic: topic(input)?,
+        index: partition(input)?,
         leader: opt(after("leader", leader)).parse_next(input)?,
         isr: opt(after("isr", isr)).parse_next(input)?,
     })

@@ -60,13 +60,17 @@ pub(crate) fn broker(input: &mut Input<'_>) -> ParseResult<NodeId> {
     Ok(node_number(input)?.value)
 }
 
-pub(crate) fn partition(input: &mut Input<'_>) -> ParseResult<(String, i32)> {
-    (word("a topic"), number("the number of a partition")).parse_next(input)
+pub(crate) fn topic(input: &mut Input<'_>) -> ParseResult<String> {
+    word("a topic").parse_next(input)
+}
+
+pub(crate) fn partition(input: &mut Input<'_>) -> ParseResult<i32> {
+    number("the number of a partition").parse_next(input)
 }
 
 pub(crate) fn config_resource(input: &mut Input<'_>) -> ParseResult<ConfigResource> {
     let (kind, name) = alt((
-        after("topic", word("a topic")).map(|name| (ResourceKind::Topic, name)),
+        after("topic", topic).map(|name| (ResourceKind::Topic, name)),
         after("broker", broker).map(|id| (ResourceKind::Broker, id.to_string())),
         keyword("cluster").value((ResourceKind::Broker, String::new())),
     ))

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use winnow::combinator::{alt, opt};
+use winnow::combinator::{alt, opt, seq};
 use winnow::prelude::*;
 
 use crate::condition_syntax::condition;
@@ -31,8 +31,7 @@ pub(crate) fn assertion(input: &mut Input<'_>) -> ParseResult<Assertion> {
             "expect",
             alt((
                 violation.map(canonical_case).map(Assertion::Violation),
-                (condition, else_clause)
-                    .map(|(condition, invariant)| Assertion::Expect(condition, invariant)),
+                seq!(Assertion::Expect(condition, else_clause)),
             )),
         ),
         after("never", condition).map(Assertion::Never),

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use winnow::combinator::{alt, empty, opt};
+use winnow::combinator::{alt, empty, opt, seq};
 use winnow::prelude::*;
 
 use super::metadata::{execution, request};
@@ -89,26 +89,29 @@ fn update_feature(direction: UpgradeType) -> impl Fn(&mut Input<'_>) -> ParseRes
 
 /// Parses the commands for topics, brokers and other metadata, and `inject-error` with its alias `meet-bug`.
 fn other_request(input: &mut Input<'_>) -> ParseResult<ClientAction> {
-    let topic = || text("a topic");
-    let config = (topic(), text("a key"), text("a value"));
     alt((
         request,
         after_either(["inject-error", "meet-bug"], empty).value(ClientAction::InjectException),
-        after("start-broker", (broker, on_release))
-            .map(|(id, release)| ClientAction::StartBroker(id, release)),
+        after(
+            "start-broker",
+            seq!(ClientAction::StartBroker(broker, on_release)),
+        ),
         after("stop-broker", broker).map(ClientAction::StopBroker),
-        after("delete-topic", (topic(), flag("by-id"))).map(|(name, is_by_id)| {
+        after("delete-topic", (text("a topic"), flag("by-id"))).map(|(name, is_by_id)| {
             if is_by_id {
                 ClientAction::Metadata(MetadataRequest::DeleteTopicById(name.value))
             } else {
                 ClientAction::DeleteTopic(name)
             }
         }),
-        after("set-topic-config", config).map(|(topic, key, value)| ClientAction::SetTopicConfig {
-            topic,
-            key,
-            value,
-        }),
+        after(
+            "set-topic-config",
+            seq!(ClientAction::SetTopicConfig {
+                topic: text("a topic"),
+                key: text("a key"),
+                value: text("a value")
+            }),
+        ),
     ))
     .parse_next(input)
 }

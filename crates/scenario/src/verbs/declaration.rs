@@ -3,7 +3,7 @@
 use std::fmt;
 
 use protocol::delivery::Wire;
-use winnow::combinator::{alt, opt, preceded, repeat};
+use winnow::combinator::{alt, opt, preceded, repeat, seq};
 use winnow::prelude::*;
 
 use super::environment;
@@ -51,7 +51,6 @@ fn cluster(input: &mut Input<'_>) -> ParseResult<Declaration> {
 
 /// `strict` and `pedantic` enable more checks. `with` injects a known bug or overrides a rule, and `without` fixes a bug.
 fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
-    let assignment = (opt(node_number), property_name, verbatim("a value"));
     alt((
         after("connection", keyword("errors")).map(|_| Declaration::ConnectionErrors),
         after("format-seed", number("a whole number")).map(Declaration::FormatSeed),
@@ -60,9 +59,21 @@ fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
             keyword("pedantic").value(Declaration::Pedantic),
         )),
         after("release", release).map(Declaration::Release),
-        after("set", assignment).map(|(node, key, value)| Declaration::Set { node, key, value }),
-        after("unset", (opt(node_number), text("a property name")))
-            .map(|(node, key)| Declaration::Unset { node, key }),
+        after(
+            "set",
+            seq!(Declaration::Set {
+                node: opt(node_number),
+                key: property_name,
+                value: verbatim("a value")
+            }),
+        ),
+        after(
+            "unset",
+            seq!(Declaration::Unset {
+                node: opt(node_number),
+                key: text("a property name")
+            }),
+        ),
         after("with", text("a known bug").map(canonical_case)).map(Declaration::With),
         after("without", text("a known bug").map(canonical_case)).map(Declaration::Without),
         after("accept", repeat(1.., text("a known bug")))

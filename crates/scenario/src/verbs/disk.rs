@@ -3,7 +3,7 @@
 use std::fmt;
 
 use releases::Release;
-use winnow::combinator::{alt, empty, opt, preceded, terminated};
+use winnow::combinator::{alt, empty, opt, preceded, seq, terminated};
 use winnow::prelude::*;
 use winnow::stream::Stream;
 
@@ -24,46 +24,75 @@ use crate::token::{optional, word_or_quoted};
 pub(crate) fn disk(input: &mut Input<'_>) -> ParseResult<DiskAction> {
     alt((
         after("format", format).map(DiskAction::Format),
-        after("load", load),
+        after(
+            "load",
+            seq!(DiskAction::Load {
+                node: node_number,
+                path: after("from", text("a path")),
+                into: opt(after("into", word("a directory")))
+            }),
+        ),
         after("wipe", nodes).map(DiskAction::Wipe),
-        after("swap", (node_number, node_number)).map(|(a, b)| DiskAction::Swap(a, b)),
-        after("back-up", back_up),
-        after("restore", (text("a name"), after("to", node_number)))
-            .map(|(name, node)| DiskAction::Restore { name, node }),
-        after("clone", (node_number, after("to", node_number)))
-            .map(|(from, to)| DiskAction::Clone { from, to }),
+        after("swap", seq!(DiskAction::Swap(node_number, node_number))),
+        after(
+            "back-up",
+            seq!(DiskAction::BackUp {
+                node: node_number,
+                name: after("as", text("a name")),
+                is_synced_only: flag("synced-only")
+            }),
+        ),
+        after(
+            "restore",
+            seq!(DiskAction::Restore {
+                name: text("a name"),
+                node: after("to", node_number)
+            }),
+        ),
+        after(
+            "clone",
+            seq!(DiskAction::Clone {
+                from: node_number,
+                to: after("to", node_number)
+            }),
+        ),
         files,
     ))
     .parse_next(input)
 }
 
-fn load(input: &mut Input<'_>) -> ParseResult<DiskAction> {
-    let (node, path) = (node_number, after("from", text("a path"))).parse_next(input)?;
-    let into = opt(after("into", word("a directory"))).parse_next(input)?;
-    Ok(DiskAction::Load { node, path, into })
-}
-
-fn back_up(input: &mut Input<'_>) -> ParseResult<DiskAction> {
-    Ok(DiskAction::BackUp {
-        node: node_number(input)?,
-        name: after("as", text("a name")).parse_next(input)?,
-        is_synced_only: flag("synced-only")(input)?,
-    })
-}
-
 /// Parses the commands on single files. `copy` saves a file under a name, and `put` writes a saved file to a node.
 fn files(input: &mut Input<'_>) -> ParseResult<DiskAction> {
-    let position = preceded(keyword("at"), after("byte", number("a byte position")));
     alt((
-        after("copy", (file_ref, after("as", text("a name"))))
-            .map(|(file, name)| DiskAction::Copy { file, name }),
-        after("put", (text("a name"), after("at", file_ref)))
-            .map(|(name, file)| DiskAction::Put { name, file }),
+        after(
+            "copy",
+            seq!(DiskAction::Copy {
+                file: file_ref,
+                name: after("as", text("a name"))
+            }),
+        ),
+        after(
+            "put",
+            seq!(DiskAction::Put {
+                name: text("a name"),
+                file: after("at", file_ref)
+            }),
+        ),
         after("remove", file_ref).map(DiskAction::Remove),
-        after("truncate", (file_ref, after("to", truncation_point)))
-            .map(|(file, keep)| DiskAction::Truncate { file, keep }),
-        after("corrupt", (file_ref, position))
-            .map(|(file, byte)| DiskAction::Corrupt { file, byte }),
+        after(
+            "truncate",
+            seq!(DiskAction::Truncate {
+                file: file_ref,
+                keep: after("to", truncation_point)
+            }),
+        ),
+        after(
+            "corrupt",
+            seq!(DiskAction::Corrupt {
+                file: file_ref,
+                byte: preceded(keyword("at"), after("byte", number("a byte position")))
+            }),
+        ),
     ))
     .parse_next(input)
 }

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use determinism::Time;
-use winnow::combinator::{alt, cut_err, opt};
+use winnow::combinator::{alt, cut_err, opt, seq};
 use winnow::prelude::*;
 use winnow::stream::Stream;
 
@@ -21,12 +21,17 @@ const MAX_START_TIME: Time = Time::from_secs(3_600);
 pub(super) fn declaration(input: &mut Input<'_>) -> ParseResult<Declaration> {
     let start_time = |input: &mut Input<'_>| range_up_to(input, MAX_START_TIME);
     let kind = alt((after("lan", lan), after("ideal", ideal)));
-    let zones = opt((zone_name, cut_err(zone_name)).map(<[_; 2]>::from));
     alt((
         after("environment", kind).map(Declaration::Environment),
         after("start-time", start_time).map(|(min, max)| Declaration::StartTime(min, max)),
-        after("zone", (zone_name, node_numbers)).map(|(name, ids)| Declaration::Zone(name, ids)),
-        after("latency", (zones, time)).map(|(zones, time)| Declaration::Latency(zones, time)),
+        after("zone", seq!(Declaration::Zone(zone_name, node_numbers))),
+        after(
+            "latency",
+            seq!(Declaration::Latency(
+                opt((zone_name, cut_err(zone_name)).map(<[_; 2]>::from)),
+                time
+            )),
+        ),
     ))
     .parse_next(input)
 }

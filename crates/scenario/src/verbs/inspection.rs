@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use winnow::combinator::{alt, opt};
+use winnow::combinator::{alt, opt, seq};
 use winnow::prelude::*;
 
 use crate::Spanned;
@@ -36,12 +36,17 @@ pub enum Inspection {
 pub(crate) fn inspection(input: &mut Input<'_>) -> ParseResult<Inspection> {
     alt((
         after("files", nodes).map(Inspection::Files),
-        after("log", (nodes, opt(after("from", number("an offset")))))
-            .map(|(nodes, from)| Inspection::Log(nodes, from)),
+        after(
+            "log",
+            seq!(Inspection::Log(
+                nodes,
+                opt(after("from", number("an offset")))
+            )),
+        ),
         keyword("quorum").value(Inspection::Quorum),
         after("image", nodes).map(Inspection::Image),
         after("registrations", nodes).map(Inspection::Registrations),
-        after("diff", (node, node)).map(|(a, b)| Inspection::Diff(a, b)),
+        after("diff", seq!(Inspection::Diff(node, node))),
         after("callbacks", nodes).map(Inspection::Callbacks),
         keyword("timeline").value(Inspection::Timeline),
         after("versions", nodes).map(Inspection::Versions),

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use disk::DiskState;
-use winnow::combinator::alt;
+use winnow::combinator::{alt, seq};
 use winnow::prelude::*;
 
 use crate::action::{ClockChange, MachineAction};
@@ -13,9 +13,8 @@ use crate::nodes::nodes;
 
 pub(crate) fn machine(input: &mut Input<'_>) -> ParseResult<MachineAction> {
     alt((
-        after("clock", (nodes, clock_change))
-            .map(|(nodes, change)| MachineAction::Clock(nodes, change)),
-        after("disk", (nodes, disk_state)).map(|(nodes, state)| MachineAction::Disk(nodes, state)),
+        after("clock", seq!(MachineAction::Clock(nodes, clock_change))),
+        after("disk", seq!(MachineAction::Disk(nodes, disk_state))),
     ))
     .parse_next(input)
 }

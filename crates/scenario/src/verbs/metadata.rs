@@ -5,7 +5,7 @@ use protocol::controller::{
     ReplicationFactorChange, RequestedBrokerState,
 };
 use records::{Float64, NodeId};
-use winnow::combinator::{alt, cut_err, empty, opt, repeat};
+use winnow::combinator::{alt, cut_err, empty, opt, repeat, seq};
 use winnow::prelude::*;
 
 use super::request_flaws::with_flaw;
@@ -17,7 +17,7 @@ use crate::grammar::{
 };
 use crate::metadata_syntax::{
     ANY, PATTERNS, acl, broker, config_resource, mechanism, operation, partition, permission,
-    resource_type, word,
+    resource_type, topic, word,
 };
 
 const DEFAULT_SCRAM_ITERATIONS: i32 = 4096;
@@ -103,12 +103,27 @@ fn heartbeat(input: &mut Input<'_>) -> ParseResult<ClientAction> {
 
 fn topic_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     alt((
-        after("create-partitions", create_partitions),
+        after(
+            "create-partitions",
+            seq!(MetadataRequest::CreatePartitions {
+                topic: topic,
+                count: number("a number of partitions"),
+                assignments: assignments,
+                execution: execution
+            }),
+        ),
         after("alter-config", alter_config),
         after("replace-config", replace_config),
         after("elect-all-leaders", election_kind).map(MetadataRequest::ElectAllLeaders),
         after("reassign", reassignment),
-        after("elect-leader", election),
+        after(
+            "elect-leader",
+            seq!(MetadataRequest::ElectLeader {
+                topic: topic,
+                partition: partition,
+                kind: election_kind
+            }),
+        ),
     ))
     .parse_next(input)
 }
@@ -119,21 +134,10 @@ fn reassignment(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
         empty.value(ReplicationFactorChange::Allowed),
     ));
     let replicas = after("to", (brokers, factor_change)).map(Some);
-    let (topic, partition) = partition(input)?;
-    let target = alt((replicas, keyword("cancel").value(None))).parse_next(input)?;
     Ok(MetadataRequest::Reassign {
-        topic,
-        partition,
-        target,
-    })
-}
-
-fn election(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
-    let ((topic, partition), kind) = (partition, election_kind).parse_next(input)?;
-    Ok(MetadataRequest::ElectLeader {
-        topic,
-        partition,
-        kind,
+        topic: topic(input)?,
+        partition: partition(input)?,
+        target: alt((replicas, keyword("cancel").value(None))).parse_next(input)?,
     })
 }
 
@@ -149,15 +153,6 @@ fn replace_config(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
         execution: execution(input)?,
     };
     with_flaw(input, request)
-}
-
-fn create_partitions(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
-    Ok(MetadataRequest::CreatePartitions {
-        topic: word("a topic").parse_next(input)?,
-        count: number("a number of partitions").parse_next(input)?,
-        assignments: assignments(input)?,
-        execution: execution(input)?,
-    })
 }
 
 fn alter_config(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
@@ -282,29 +277,6 @@ fn dir_count(input: &mut Input<'_>) -> ParseResult<u32> {
     refuse(input, span, format!("`{value}` is too large"), &hint)
 }
 
-fn alter_partition(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
-    let (topic, partition) = partition(input)?;
-    let wrong_epoch = variant("an epoch such as old-leader-epoch");
-    Ok(MetadataRequest::AlterPartition {
-        topic,
-        partition,
-        isr: after("isr", brokers).parse_next(input)?,
-        is_recovering: flag("recovering").parse_next(input)?,
-        sender: opt(after("from", broker)).parse_next(input)?,
-        wrong_epoch: opt(after("with", wrong_epoch)).parse_next(input)?,
-    })
-}
-
-fn assign_directory(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
-    let (topic, partition) = partition(input)?;
-    Ok(MetadataRequest::AssignDirectory {
-        topic,
-        partition,
-        broker: after("broker", broker).parse_next(input)?,
-        directory: after("directory", ordinal).parse_next(input)?,
-    })
-}
-
 fn registration(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     let broker = broker(input)?;
     let flaw = variant("a flaw such as foreign-directory");
@@ -328,8 +300,26 @@ fn broker_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     alt((
         after("register-broker", registration),
         after("unregister-broker", broker).map(MetadataRequest::UnregisterBroker),
-        after("alter-partition", alter_partition),
-        after("assign-directory", assign_directory),
+        after(
+            "alter-partition",
+            seq!(MetadataRequest::AlterPartition {
+                topic: topic,
+                partition: partition,
+                isr: after("isr", brokers),
+                is_recovering: flag("recovering"),
+                sender: opt(after("from", broker)),
+                wrong_epoch: opt(after("with", variant("an epoch such as old-leader-epoch")))
+            }),
+        ),
+        after(
+            "assign-directory",
+            seq!(MetadataRequest::AssignDirectory {
+                topic: topic,
+                partition: partition,
+                broker: after("broker", broker),
+                directory: after("directory", ordinal)
+            }),
+        ),
         after("allocate-producer-ids", broker).map(MetadataRequest::AllocateProducerIds),
     ))
     .parse_next(input)

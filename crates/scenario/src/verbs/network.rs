@@ -4,7 +4,7 @@
 use std::fmt;
 
 use itertools::Itertools;
-use winnow::combinator::{alt, cut_err, empty, opt, separated, terminated};
+use winnow::combinator::{alt, cut_err, empty, opt, separated, seq, terminated};
 use winnow::error::EmptyError;
 use winnow::prelude::*;
 
@@ -21,21 +21,31 @@ pub(crate) fn network(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
     use NetworkAction::{Cut, CutOneWay, HealLink, HealOneWay};
     alt((
         after("cut", on_link(CutOneWay, Cut)),
-        after("break", (node, node)).map(|(a, b)| NetworkAction::Break(a, b)),
+        after("break", seq!(NetworkAction::Break(node, node))),
         after("isolate", nodes).map(NetworkAction::Isolate),
         after_either(["split", "partition"], separated(2.., nodes, bar)).map(NetworkAction::Split),
         after_either(["repair", "mend"], on_link(HealOneWay, HealLink)),
         keyword("heal").value(NetworkAction::Heal),
-        after("limit", (link, after("to", bytes_per_second)))
-            .map(|(link, bytes)| NetworkAction::Limit(link, bytes)),
-        after("resolve", resolve),
+        after(
+            "limit",
+            seq!(NetworkAction::Limit(link, after("to", bytes_per_second))),
+        ),
+        after(
+            "resolve",
+            seq!(NetworkAction::Resolve {
+                name: node,
+                to: after("to", alt((keyword("nothing").value(None), node.map(Some)))),
+                on: opt(after("on", nodes)),
+                spares_itself: flag("except-itself")
+            }),
+        ),
         alt((after("loss", loss), messages)),
     ))
     .parse_next(input)
 }
 
 fn messages(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
-    let link_delay = (link, after("by", time)).map(|(link, by)| NetworkAction::Delay(link, by));
+    let link_delay = seq!(NetworkAction::Delay(link, after("by", time)));
     let delayed = after("by", time).map(MessageFault::Delayed);
     let stranded = after("for", time).map(MessageFault::Stranded);
     alt((
@@ -58,8 +68,11 @@ fn on_link(
 }
 
 fn link(input: &mut Input<'_>) -> ParseResult<LinkEnds> {
-    let (from, to) = (node, after("to", node)).parse_next(input)?;
-    Ok(LinkEnds { from, to })
+    seq!(LinkEnds {
+        from: node,
+        to: after("to", node)
+    })
+    .parse_next(input)
 }
 
 fn loss(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
@@ -90,25 +103,12 @@ fn bytes_per_second(input: &mut Input<'_>) -> ParseResult<u64> {
 /// Parses `delay`, `drop` or `strand` into `Single`, a fault on individual messages. `fault` parses the effect on them.
 fn message_rule<'i>(
     mut fault: impl ModalParser<Input<'i>, MessageFault, EmptyError>,
-) -> impl FnMut(&mut Input<'i>) -> ParseResult<NetworkAction> {
-    move |input| {
-        Ok(NetworkAction::Single {
-            kind: variant("a kind of message").parse_next(input)?,
-            link: opt(link).parse_next(input)?,
-            fate: fault.parse_next(input)?,
-            which: message_range(input)?,
-        })
-    }
-}
-
-/// Parses a DNS override: `name` is the node whose host name changes, and `on` the nodes that see the change.
-fn resolve(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
-    let target = alt((keyword("nothing").value(None), node.map(Some)));
-    Ok(NetworkAction::Resolve {
-        name: node(input)?,
-        to: after("to", target).parse_next(input)?,
-        on: opt(after("on", nodes)).parse_next(input)?,
-        spares_itself: flag("except-itself")(input)?,
+) -> impl ModalParser<Input<'i>, NetworkAction, EmptyError> {
+    seq!(NetworkAction::Single {
+        kind: variant("a kind of message"),
+        link: opt(link),
+        fate: fault,
+        which: message_range
     })
 }
 

@@ -4,7 +4,7 @@ use std::fmt;
 
 use disk::Operation;
 use releases::Release;
-use winnow::combinator::{alt, opt};
+use winnow::combinator::{alt, opt, seq};
 use winnow::prelude::*;
 
 use crate::action::{DiskPoint, PowerLoss, ProcessAction};
@@ -33,10 +33,11 @@ pub(crate) const OPERATIONS: [(&str, Operation); 11] = [
 
 pub(crate) fn process(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
     alt((
-        after("start", (nodes, on_release))
-            .map(|(nodes, release)| ProcessAction::Start(nodes, release)),
-        after("stop", (nodes, opt(after("within", time))))
-            .map(|(nodes, limit)| ProcessAction::Stop(nodes, limit)),
+        after("start", seq!(ProcessAction::Start(nodes, on_release))),
+        after(
+            "stop",
+            seq!(ProcessAction::Stop(nodes, opt(after("within", time)))),
+        ),
         after_either(["crash", "kill"], (nodes, opt(after("at", disk_point)))).map(
             |(nodes, at)| match at {
                 Some(point) => ProcessAction::CrashAt(nodes, point),
@@ -63,35 +64,39 @@ fn pause(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
 /// Parses disk faults: an I/O error (`fail`), an fsync that persists nothing (`ignore`), a flipped bit in a read (`flip`),
 /// and a power loss (`lose-unsynced`). `disarm` cancels the scheduled faults.
 fn faults(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
+    // With `torn N`, part of the unsynced data survives, chosen with the seed `N`.
+    let mut power_loss = seq!(PowerLoss {
+        at: opt(after("at", disk_point)),
+        torn: opt(after("torn", number("a whole number")))
+    });
     alt((
-        after("fail", (nodes, after("at", disk_point)))
-            .map(|(nodes, point)| ProcessAction::FailAt(nodes, point)),
-        after("ignore", (nodes, after("at", disk_point)))
-            .map(|(nodes, point)| ProcessAction::Ignore(nodes, point)),
-        after("flip", flip),
+        after(
+            "fail",
+            seq!(ProcessAction::FailAt(nodes, after("at", disk_point))),
+        ),
+        after(
+            "ignore",
+            seq!(ProcessAction::Ignore(nodes, after("at", disk_point))),
+        ),
+        after(
+            "flip",
+            seq!(ProcessAction::Flip {
+                nodes: nodes,
+                at: after("at", disk_point),
+                bit: opt(after("bit", number("a number"))).map(Option::unwrap_or_default)
+            }),
+        ),
         after("disarm", nodes).map(ProcessAction::Disarm),
-        after("lose-unsynced", (nodes, power_loss))
-            .map(|(nodes, loss)| ProcessAction::LoseUnsynced(nodes, loss)),
+        after(
+            "lose-unsynced",
+            seq!(ProcessAction::LoseUnsynced(nodes, power_loss)),
+        ),
     ))
     .parse_next(input)
 }
 
 pub(super) fn on_release(input: &mut Input<'_>) -> ParseResult<Option<Release>> {
     opt(after("on", release)).parse_next(input)
-}
-
-/// Parses the options of `lose-unsynced`. With `torn N`, part of the unsynced data survives, chosen with the seed `N`.
-fn power_loss(input: &mut Input<'_>) -> ParseResult<PowerLoss> {
-    Ok(PowerLoss {
-        at: opt(after("at", disk_point)).parse_next(input)?,
-        torn: opt(after("torn", number("a whole number"))).parse_next(input)?,
-    })
-}
-
-fn flip(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
-    let bit = opt(after("bit", number("a number"))).map(Option::unwrap_or_default);
-    let (nodes, at, bit) = (nodes, after("at", disk_point), bit).parse_next(input)?;
-    Ok(ProcessAction::Flip { nodes, at, bit })
 }
 
 /// Parses the disk operation that triggers a fault: `sync 3 of FILE`, or `operation 3` for the third of any kind.

@@ -4,7 +4,7 @@
 use std::fmt;
 
 use determinism::Time;
-use winnow::combinator::{alt, opt, peek};
+use winnow::combinator::{alt, opt, peek, seq};
 use winnow::prelude::*;
 
 pub use super::assertion::ElseInvariant;
@@ -31,20 +31,26 @@ pub(crate) fn timing(
     input: &mut Input<'_>,
     command: fn(&mut Input<'_>) -> ParseResult<Command>,
 ) -> ParseResult<Timing> {
-    let step = after("step", number("a number"));
     alt((
         after("run", run),
-        after("at", (time, nested(command)))
-            .map(|(time, command)| Timing::At(time, Box::new(command))),
-        after("after", (step, nested(command)))
-            .map(|(step, command)| Timing::After(step, Box::new(command))),
-        after("when", (condition, nested(command)))
-            .map(|(condition, command)| Timing::When(condition, Box::new(command))),
+        after("at", seq!(Timing::At(time, nested(command).map(Box::new)))),
+        after(
+            "after",
+            seq!(Timing::After(
+                after("step", number("a number")),
+                nested(command).map(Box::new)
+            )),
+        ),
+        after(
+            "when",
+            seq!(Timing::When(condition, nested(command).map(Box::new))),
+        ),
         after("repeat", number("a number of times")).map(|times| Timing::Repeat(times, Vec::new())),
-        after("restart", (nodes, on_release))
-            .map(|(nodes, release)| Timing::Restart(nodes, release)),
-        after("upgrade", (nodes, after("to", release)))
-            .map(|(nodes, release)| Timing::Upgrade(nodes, release)),
+        after("restart", seq!(Timing::Restart(nodes, on_release))),
+        after(
+            "upgrade",
+            seq!(Timing::Upgrade(nodes, after("to", release))),
+        ),
         alt((
             after("roll", roll),
             after("admin", client).map(Timing::Admin),
@@ -63,8 +69,11 @@ pub(crate) fn timing(
 fn run(input: &mut Input<'_>) -> ParseResult<Timing> {
     alt((
         after("until", run_until),
-        (after("while", condition), after("for", time), else_clause)
-            .map(|(condition, length, invariant)| Timing::RunWhile(condition, length, invariant)),
+        seq!(Timing::RunWhile(
+            after("while", condition),
+            after("for", time),
+            else_clause
+        )),
         time.map(Timing::RunFor),
     ))
     .parse_next(input)
