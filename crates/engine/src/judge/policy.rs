@@ -164,11 +164,12 @@ impl Default for Policy {
 impl Policy {
     /// The policy of a scenario with its `accept` lines.
     pub fn of(scenario: &Scenario) -> Self {
-        let statements = scenario.statements();
-        let declared = statements.filter_map(|statement| match &statement.command.value {
-            Command::Declaration(Declaration::Accept(names)) => Some(names),
-            _ => None,
-        });
+        let declared = scenario
+            .declarations()
+            .filter_map(|declaration| match declaration {
+                Declaration::Accept(names) => Some(names),
+                _ => None,
+            });
         let (mut policy, mut bugs) = (Policy::default(), Vec::new());
         for name in declared.flatten().map(|name| &*name.value) {
             match stops().find(|skip| skip.name() == name) {

@@ -14,7 +14,7 @@ use scenario::{Problem, Span};
 use world::{TraceOptions, Wire};
 
 use super::abridgement::Abridgement;
-use super::commands::{as_format, commands};
+use super::commands::as_format;
 use super::recorder::Recorder;
 use super::saver::SavePoint;
 use super::scenario_agent::ScenarioAgent;
@@ -81,11 +81,10 @@ impl<'l, 's> Executor<'l, 's> {
         load: &'l mut LoadFiles<'s>,
     ) -> Result<Self, Problem> {
         let mut run = Run::new(cluster_spec(scenario, options))?;
-        let prints_journal = commands(scenario).any(|command| {
-            let inspection = command.value.as_inspection();
+        let prints_journal = scenario.all_commands().any(|command| {
             matches!(
-                inspection,
-                Some(Inspection::Callbacks(_) | Inspection::Timeline)
+                command,
+                Command::Inspection(Inspection::Callbacks(_) | Inspection::Timeline)
             )
         });
         run.record_trace(TraceOptions {
@@ -259,18 +258,20 @@ fn cluster_spec(scenario: &Scenario, options: &Options) -> ClusterSpec {
 
 /// Whether the scenario has `start-broker`, or is only the header of an interactive session, whose commands come later.
 fn may_start_brokers(scenario: &Scenario) -> bool {
-    commands(scenario).all(|command| matches!(command.value, Command::Declaration(_)))
-        || commands(scenario).any(|command| {
+    scenario
+        .all_commands()
+        .all(|command| command.as_declaration().is_some())
+        || scenario.all_commands().any(|command| {
             matches!(
-                command.value.deferred().unwrap_or(&command.value),
-                Command::Action(Action::Client(ClientAction::StartBroker(..)))
+                command.action(),
+                Some(Action::Client(ClientAction::StartBroker(..)))
             )
         })
 }
 
 /// Without a `quorum` declaration, the quorum is dynamic if some directory is formatted for a dynamic quorum.
 fn implied_quorum(scenario: &Scenario) -> QuorumKind {
-    let formats = commands(scenario).filter_map(|command| as_format(&command.value));
+    let formats = scenario.all_commands().filter_map(as_format);
     let formats: Vec<Option<FormatVoters>> = formats.map(|format| format.voters).collect();
     let dynamic = formats.iter().flatten().any(|voters| match voters {
         FormatVoters::Standalone | FormatVoters::InitialControllers => true,

@@ -33,8 +33,7 @@ pub(super) fn lines(run: &Run, inspection: &Inspection) -> Vec<String> {
         Inspection::Image(nodes) => per_process(run, nodes, show::image),
         Inspection::Registrations(nodes) => per_process(run, nodes, show::registrations),
         Inspection::Diff(a, b) => {
-            let first = |selector| run.select(selector).first().copied();
-            let machine = |selector| first(selector).and_then(|id| run.machine(id));
+            let machine = |selector| run.machine(*run.select(selector).first()?);
             match (machine(a.value), machine(b.value)) {
                 (Some(a), Some(b)) => show::diff(a, b),
                 _ => vec!["there are no two nodes to compare".to_owned()],

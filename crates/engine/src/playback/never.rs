@@ -30,8 +30,8 @@ impl NeverAssertion {
     pub(super) fn new(condition: Condition, span: Span) -> Self {
         NeverAssertion {
             exact_counts: SkippedCount::all_of(&condition),
+            text: condition.without_secrets().to_string(),
             condition,
-            text: String::new(),
             span,
             last_evaluation: (Time::ZERO, Truth::False),
             was_known: false,
@@ -43,9 +43,6 @@ impl NeverAssertion {
     /// Evaluates the condition, and describes the failure if it is true.
     pub(super) fn check(&mut self, run: &Run) -> Option<String> {
         let (condition, now) = (&self.condition, run.now());
-        if self.text.is_empty() {
-            self.text = condition.without_secrets().to_string();
-        }
         let truth = run.evaluate(condition);
         if let (since, Truth::Unknown(why)) =
             std::mem::replace(&mut self.last_evaluation, (now, truth))

@@ -2,7 +2,6 @@
 
 use determinism::Time;
 use records::NodeId;
-use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Condition, Problem, Scenario, Statement};
 use world::TraceOptions;
 
@@ -150,7 +149,7 @@ impl Continuation<'_, '_, '_> {
     /// The commands that repeat the restarts after [`Self::inject`].
     pub fn restarts(&mut self) -> Vec<Command> {
         let Supervisor { done, pending, .. } = self.supervisor();
-        let timed = |restart: &Restart| Timing::At(restart.at, Box::new(restart.command())).into();
+        let timed = |restart: &Restart| restart.command().at(restart.at);
         done.iter().chain(&*pending).map(timed).collect()
     }
 

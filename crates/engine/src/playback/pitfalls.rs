@@ -24,11 +24,11 @@ fn facts(command: &Command) -> impl Iterator<Item = &Fact> {
 /// The warnings about a whole scenario whose run has checked less than it seems to.
 pub(super) fn coverage_warnings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     // The summary names these requests anyway. A `strict` line asks for a warning too, which `--deny-warnings` turns into a failure.
-    let strict = Command::Declaration(Declaration::Strict);
+
     let mut warnings = Vec::new();
     if scenario
-        .statements()
-        .any(|line| line.command.value == strict)
+        .declarations()
+        .any(|line| *line == Declaration::Strict)
     {
         warnings.extend(run.lin3_coverage_warning());
     }

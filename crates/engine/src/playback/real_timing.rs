@@ -66,8 +66,7 @@ impl ScenarioOutcome {
 }
 
 fn is_random_delays(line: &ScenarioLine) -> bool {
-    matches!(line, ScenarioLine::Statement(statement)
-        if statement.command.value == Command::Declaration(Declaration::RandomDelays))
+    line.command() == Some(&Declaration::RandomDelays.into())
 }
 
 fn without_jars(scenario: &Scenario) -> Scenario {

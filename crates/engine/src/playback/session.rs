@@ -9,7 +9,7 @@ use scenario::document::{Scenario, ScenarioLine, Statement};
 use scenario::parse::parse;
 use scenario::verbs::time::Timing;
 use scenario::{Condition, Problem, Spanned};
-use world::{AdminResponse, Machine, TraceOptions, World};
+use world::{AdminResponse, TraceOptions, World};
 
 use super::executor::{Executor, LoadFiles, Options};
 use crate::judge::Judgement;
@@ -101,8 +101,7 @@ impl<'l, 's> Session<'l, 's> {
 
     /// Waits like `run until`, and returns whether the condition was met. A timeout is not a failure, and is recorded as a plain `run`.
     pub fn poll(&mut self, condition: &Condition, within: Time) -> Result<bool, Problem> {
-        let wait = Timing::RunUntil(condition.clone(), within, None);
-        let wait = Statement::new(wait.into());
+        let wait = Statement::new(Timing::RunUntil(condition.clone(), within, None).into());
         self.checker.clone().check_part(&Scenario {
             lines: vec![ScenarioLine::Statement(wait.clone())],
         })?;
@@ -185,7 +184,7 @@ impl<'l, 's> Session<'l, 's> {
 
     /// The internals of a node, if it is running and modelled. For a node on Kafka's jars, use [`Machine::process`].
     pub fn node(&self, id: NodeId) -> Option<&Node> {
-        self.world().machine(id).and_then(Machine::process)?.model()
+        self.executor.run.process(id)?.model()
     }
 
     /// The leader of the highest epoch that has one.

@@ -1,7 +1,7 @@
 //! Finds out whether Kafka can set up the cluster of a scenario at all.
 
 use scenario::action::{Action, ProcessAction};
-use scenario::{Command, Problem, Scenario, ScenarioLine};
+use scenario::{Command, Problem, Scenario};
 
 use super::commands::as_format;
 use super::executor::{Executor, LoadFiles, Options};
@@ -23,10 +23,7 @@ pub fn set_up_refusal(
         Ok(executor) => executor,
         Err(problem) => return Some(SetUpRefusal::Configuration(problem)),
     };
-    for line in &scenario.lines {
-        let ScenarioLine::Statement(statement) = line else {
-            continue;
-        };
+    for statement in scenario.statements() {
         let command = &statement.command.value;
         if let Command::Timing(_) | Command::Action(Action::Process(ProcessAction::Start(..))) =
             command
@@ -34,7 +31,7 @@ pub fn set_up_refusal(
             break;
         }
         // The storage tool reads the configuration by the rules of its own release.
-        if let Err(problem) = executor.execute_lines(std::slice::from_ref(line)) {
+        if let Err(problem) = executor.execute(statement) {
             return as_format(command).map(|_| SetUpRefusal::Configuration(problem));
         }
     }

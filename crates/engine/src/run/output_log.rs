@@ -26,15 +26,3 @@ pub(super) struct ToolRun {
     /// The new content of each changed file; `None` if it was deleted.
     pub(super) files: Vec<(String, Option<Bytes>)>,
 }
-
-impl OutputLog {
-    pub(super) fn on_request(&mut self, number: u32, now: Time) {
-        self.requests.insert(number, (now, None));
-    }
-
-    pub(super) fn on_response(&mut self, number: u32, now: Time, index: usize) {
-        if let Some((_, response)) = self.requests.get_mut(&number) {
-            *response = Some((now, index));
-        }
-    }
-}

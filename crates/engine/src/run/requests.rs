@@ -46,7 +46,7 @@ impl Run {
             };
             self.observer.check(now, node, requested);
         }
-        self.output_log.on_request(number, now);
+        self.output_log.requests.insert(number, (now, None));
         self.requests.open.insert(number, (node, command, kind));
         self.requests.last = Some(LastRequest {
             number: Some(number),

@@ -308,8 +308,9 @@ impl Run {
                 self.observer.add_detail(|| {
                     kraft_version_detail(self.world.machine(node)?, number, &response)
                 });
-                let index = self.requests.responses.len();
-                self.output_log.on_response(number, now, index);
+                if let Some((_, answer)) = self.output_log.requests.get_mut(&number) {
+                    *answer = Some((now, self.requests.responses.len()));
+                }
                 self.requests.responses.push((command, response));
             } else if !self
                 .machineless_brokers

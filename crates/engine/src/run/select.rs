@@ -130,8 +130,7 @@ impl Run {
     }
 
     pub fn leading_process(&self) -> Option<NodeView<'_>> {
-        let nodes = self.processes();
-        let leading = nodes.filter(|node| node.leader_and_epoch().leader == Some(node.id()));
+        let leading = self.processes().filter(|node| is_leading(*node));
         leading.max_by_key(|node| node.epoch())
     }
 
@@ -179,4 +178,8 @@ pub(crate) fn is_active(node: NodeView<'_>) -> bool {
     let claimed_epoch = node.claim_epoch();
     let latest = node.activations().last();
     claimed_epoch.is_some() && claimed_epoch == latest.map(|activation| activation.epoch)
+}
+
+pub(super) fn is_leading(node: NodeView<'_>) -> bool {
+    node.leader_and_epoch().leader == Some(node.id())
 }

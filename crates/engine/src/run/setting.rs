@@ -217,26 +217,18 @@ impl ClusterSpec {
             Declaration::Wire(wire) => self.wire = *wire,
             Declaration::With(bug) => bugs.push((BugChange::With, bug.value.clone())),
             Declaration::Without(bug) => bugs.push((BugChange::Without, bug.value.clone())),
-            Declaration::Set { node, key, value } => {
-                self.push_property(node.as_ref(), key, Some(value.clone()), span);
+            Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {
+                self.properties.push(SetProperty {
+                    node: node.as_ref().map(|node| node.value),
+                    key: key.value.clone(),
+                    value: match declaration {
+                        Declaration::Set { value, .. } => Some(value.clone()),
+                        _ => None,
+                    },
+                    span: span.clone(),
+                });
             }
-            Declaration::Unset { node, key } => self.push_property(node.as_ref(), key, None, span),
         }
-    }
-
-    fn push_property(
-        &mut self,
-        node: Option<&Spanned<NodeId>>,
-        key: &Spanned<String>,
-        value: Option<String>,
-        span: &Span,
-    ) {
-        self.properties.push(SetProperty {
-            node: node.map(|node| node.value),
-            key: key.value.clone(),
-            value,
-            span: span.clone(),
-        });
     }
 
     /// All nodes, voters first.

@@ -22,7 +22,7 @@ pub use self::stable::fetch_hold_ms;
 pub use self::truth::Truth;
 use self::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNNING};
 use super::Run;
-use super::select::is_active;
+use super::select::{is_active, is_leading};
 
 const NO_LEADER: &str = "there is no leader";
 
@@ -429,8 +429,4 @@ fn check_registered(run: &Run, machine: &Machine, reason: &mut Reason<'_>) -> Tr
 /// The method is true once the controller claims leadership, the free function only after its activation.
 fn is_claiming(node: NodeView<'_>) -> bool {
     node.is_active() && !is_active(node)
-}
-
-fn is_leading(node: NodeView<'_>) -> bool {
-    node.leader_and_epoch().leader == Some(node.id())
 }

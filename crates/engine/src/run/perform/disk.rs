@@ -11,7 +11,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use scenario::action::{DiskAction, FileRef, TruncateTo};
 use scenario::{Problem, Spanned, nearest};
-use world::{DiskState, DownReason, Machine, SimDisk};
+use world::{DiskState, Machine, SimDisk};
 
 use crate::observer::{DiskChange, log_reader};
 use crate::run::Run;
@@ -117,9 +117,9 @@ impl Run {
     fn back_up(&self, id: NodeId, is_synced_only: bool) -> SimDisk {
         let mut disk = self.disk_of(id);
         let was_killed = is_synced_only
-            && self.down_reason(id).is_some_and(|down| {
-                *down == DownReason::Killed || down.crashed_at_disk() || down.is_error_exit()
-            });
+            && self
+                .down_reason(id)
+                .is_some_and(|down| down.was_killed() || down.is_error_exit());
         if self.is_up(id) || was_killed {
             disk.undo_unfinished_syncs(self.now());
             disk.power_loss();

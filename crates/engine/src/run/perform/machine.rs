@@ -1,6 +1,5 @@
 //! Performs `clock` (jumps, and drift in microseconds per second) and `disk` (a full, read-only or slow disk).
 
-use records::NodeId;
 use scenario::action::{ClockChange, MachineAction, Nodes};
 
 use crate::run::Run;
@@ -9,29 +8,13 @@ use crate::run::effects::Expectation;
 impl Run {
     pub(in crate::run) fn perform_machine(&mut self, action: &MachineAction) {
         match action {
-            MachineAction::Clock(nodes, change) => {
-                if let ClockChange::Forward(by) | ClockChange::Back(by) = change
-                    && by.as_millis() == 0
-                {
-                    let message = "a clock jumps by at least 1ms: nothing changes";
-                    self.effects.no_effect(message);
-                }
-                let selected = self.select_or_warn(nodes);
-                let drift = match change {
-                    ClockChange::Forward(by) | ClockChange::Back(by) => {
-                        let is_back = matches!(change, ClockChange::Back(_));
-                        let sign = if is_back { -1 } else { 1 };
-                        for id in selected {
-                            self.world.move_clock(id, sign * by.as_millis() as i64);
-                        }
-                        return;
-                    }
-                    ClockChange::Gains(by) => by.as_micros() as i32,
-                    ClockChange::Loses(by) => -(by.as_micros() as i32),
-                    ClockChange::Steady => 0,
-                };
-                self.set_drift(nodes, &selected, drift);
-            }
+            MachineAction::Clock(nodes, change) => match change {
+                ClockChange::Forward(by) => self.move_clocks(nodes, by.as_millis() as i64),
+                ClockChange::Back(by) => self.move_clocks(nodes, -(by.as_millis() as i64)),
+                ClockChange::Gains(by) => self.set_drift(nodes, by.as_micros() as i32),
+                ClockChange::Loses(by) => self.set_drift(nodes, -(by.as_micros() as i32)),
+                ClockChange::Steady => self.set_drift(nodes, 0),
+            },
             MachineAction::Disk(nodes, state) => {
                 let has_state = |run: &Run, id| {
                     let machine = run.machine(id);
@@ -52,14 +35,15 @@ impl Run {
         }
     }
 
-    fn set_drift(&mut self, nodes: &Nodes, selected: &[NodeId], drift: i32) {
+    fn set_drift(&mut self, nodes: &Nodes, drift: i32) {
         let now = self.now();
+        let selected = self.select_or_warn(nodes);
         let has_drift = |run: &Run, id| {
             let clock = run.machine(id).map(world::Machine::wall_clock);
             clock.is_some_and(|clock| clock.with_drift(drift, now) == clock)
         };
-        self.report_unaffected(nodes, selected, has_drift, "already has this clock drift");
-        for &id in selected {
+        self.report_unaffected(nodes, &selected, has_drift, "already has this clock drift");
+        for id in selected {
             if !has_drift(self, id) {
                 self.effects.settle(|expected| {
                     matches!(expected, Expectation::Drift(node, _) if *node == id).then_some(false)
@@ -69,6 +53,16 @@ impl Run {
                 }
             }
             self.world.set_clock_drift(id, drift);
+        }
+    }
+
+    fn move_clocks(&mut self, nodes: &Nodes, by_ms: i64) {
+        if by_ms == 0 {
+            self.effects
+                .no_effect("a clock jumps by at least 1ms: nothing changes");
+        }
+        for id in self.select_or_warn(nodes) {
+            self.world.move_clock(id, by_ms);
         }
     }
 }

@@ -24,25 +24,24 @@ pub(crate) fn links_between(sources: &[NodeId], targets: &[NodeId]) -> Vec<Direc
 
 impl Run {
     pub(in crate::run) fn perform_network(&mut self, action: &NetworkAction) {
-        let repaired = match action {
-            NetworkAction::HealLink(a, b) => vec![(a, b), (b, a)],
-            NetworkAction::HealOneWay(link) => vec![(&link.from, &link.to)],
-            _ => Vec::new(),
-        };
-        let is_impaired = |(from, to): &(&Spanned<NodeSelector>, &Spanned<NodeSelector>)| {
+        let network = self.world.network();
+        let is_impaired = |from: &Spanned<NodeSelector>, to: &Spanned<NodeSelector>| {
             links_between(&self.select(from.value), &self.select(to.value))
                 .into_iter()
-                .any(|link| self.world.network().is_impaired(link))
+                .any(|link| network.is_impaired(link))
         };
-        let is_heal = *action == NetworkAction::Heal;
-        if is_heal && self.world.network().is_healthy()
-            || !repaired.is_empty() && !repaired.iter().any(is_impaired)
-        {
+        let heals_nothing = match action {
+            NetworkAction::Heal => network.is_healthy(),
+            NetworkAction::HealLink(a, b) => !is_impaired(a, b) && !is_impaired(b, a),
+            NetworkAction::HealOneWay(link) => !is_impaired(&link.from, &link.to),
+            _ => false,
+        };
+        if heals_nothing {
             self.effects.no_effect("there is no fault to remove");
         }
         self.change_network(action);
         if self.effects.is_tracked {
-            self.check_pending_network_effects(is_heal);
+            self.check_pending_network_effects(*action == NetworkAction::Heal);
         }
     }
 
@@ -102,7 +101,7 @@ impl Run {
         }
     }
 
-    fn isolate_nodes(&mut self, nodes: &scenario::action::Nodes) {
+    fn isolate_nodes(&mut self, nodes: &Nodes) {
         let selected = self.select_or_warn(nodes);
         let mut others = self.all_nodes();
         others.retain(|id| !selected.contains(id));
@@ -127,12 +126,12 @@ impl Run {
             NetworkAction::Isolate(nodes) => self.isolate_nodes(nodes),
             NetworkAction::Split(sides) => self.split(sides),
             NetworkAction::HealLink(a, b) => {
-                let link = |from: &Spanned<NodeSelector>, to: &Spanned<NodeSelector>| LinkEnds {
-                    from: from.clone(),
-                    to: to.clone(),
-                };
-                self.repair(&link(a, b));
-                self.repair(&link(b, a));
+                for (from, to) in [(a, b), (b, a)] {
+                    self.repair(&LinkEnds {
+                        from: from.clone(),
+                        to: to.clone(),
+                    });
+                }
             }
             NetworkAction::HealOneWay(link) => self.repair(link),
             NetworkAction::Heal => {
