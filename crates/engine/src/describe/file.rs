@@ -151,18 +151,22 @@ mod tests {
     use super::*;
     use raft_log::batch::BatchBuilder;
 
-    fn encoded_metadata_version(feature_level: i16) -> Vec<u8> {
-        let record = image::feature_record("metadata.version", feature_level);
-        let mut value = Vec::new();
-        record.encode(&mut value).unwrap();
-        value
+    /// A batch at this offset and epoch that sets metadata.version to each of the levels.
+    fn batch(offset: i64, epoch: i32, levels: &[i16]) -> Bytes {
+        let mut builder = BatchBuilder::data(offset, epoch, 0);
+        for level in levels {
+            let mut value = Vec::new();
+            image::feature_record("metadata.version", *level)
+                .encode(&mut value)
+                .unwrap();
+            builder.append_value(&value);
+        }
+        builder.finish().bytes().clone()
     }
 
     #[test]
     fn snapshots_show_records_and_damage() {
-        let mut builder = BatchBuilder::data(0, 0, 0);
-        builder.append_value(&encoded_metadata_version(21));
-        let intact = builder.finish().bytes().clone();
+        let intact = batch(0, 0, &[21]);
         assert_eq!(
             file("a/bootstrap.checkpoint", &intact),
             "metadata.version 21 (3.9-IV0)"
@@ -177,10 +181,7 @@ mod tests {
 
     #[test]
     fn segments_show_their_offset_range() {
-        let mut builder = BatchBuilder::data(3, 2, 0);
-        builder.append_value(&encoded_metadata_version(21));
-        builder.append_value(&encoded_metadata_version(25));
-        let bytes = builder.finish().bytes().clone();
+        let bytes = batch(3, 2, &[21, 25]);
         assert_eq!(
             file("0.log", &bytes),
             "1 batch, offsets 3 to 4, last epoch 2"

@@ -137,7 +137,7 @@ impl Listing {
 mod tests {
     use determinism::Time;
     use records::NodeId;
-    use scenario::{Command, parse_command};
+    use scenario::Command;
 
     use super::Listing;
     use crate::run::{ClusterSpec, Run};
@@ -146,22 +146,14 @@ mod tests {
     fn incremental_updates_match_a_full_listing() {
         let text = "controllers 1 2 3\nset metadata.log.max.record.bytes.between.snapshots 300\nset metadata.max.retention.bytes 1000\n\
             set metadata.log.segment.ms 3000\nformat all\nstart all\nisolate 1\nheal\ncrash 1\nstart 1\nheal";
-        let commands: Vec<Command> = text
-            .lines()
-            .map(|line| parse_command(line).unwrap())
-            .collect();
+        let scenario = scenario::parse(text).unwrap();
         let mut spec = ClusterSpec::default();
-        for command in &commands {
-            if let Command::Declaration(declaration) = command {
-                spec.apply(declaration, &(0..0));
-            }
+        for declaration in scenario.declarations() {
+            spec.apply(declaration, &(0..0));
         }
         let (mut run, mut listing, mut since, mut snapshots) =
             (Run::new(spec).unwrap(), Listing::default(), None, 0);
-        for command in &commands {
-            let Command::Action(action) = command else {
-                continue;
-            };
+        for action in scenario.all_commands().filter_map(Command::action) {
             run.perform(action, &(0..0)).unwrap();
             run.run_until(Time::from_secs(70), |run| {
                 let machine = run.world().machine(NodeId(1)).unwrap();

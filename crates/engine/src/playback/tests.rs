@@ -69,14 +69,17 @@ fn a_valid_scenario_passes_and_is_deterministic() {
 }
 
 fn without_times(failures: &[Problem]) -> Vec<&str> {
-    let time_suffix_start = |message: &str| {
-        let start = message.rfind(" (after ").expect("a failure has its time");
-        assert!(message.ends_with("s)"), "{message}");
-        start
-    };
-    let messages = failures.iter().map(|problem| &problem.message);
+    let messages = failures.iter().map(|problem| {
+        problem
+            .message
+            .rsplit_once(" (after ")
+            .expect("a failure has its time")
+    });
     messages
-        .map(|message| &message[..time_suffix_start(message)])
+        .map(|(message, time)| {
+            assert!(time.ends_with("s)"), "{time}");
+            message
+        })
         .collect()
 }
 

@@ -24,7 +24,7 @@ fn started(environment: Environment, release: Release) -> World {
     world.set_start_time(Time::ZERO, Time::ZERO);
     add_formatted_voters(&mut world, release, |id| config_with(id, &[]));
     for id in VOTERS {
-        world.start(NodeId(id));
+        world.start(id);
     }
     world
 }

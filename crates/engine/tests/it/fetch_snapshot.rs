@@ -14,8 +14,8 @@ const FOLLOWER: NodeId = NodeId(3);
 /// How far the leader's log start offset must be ahead of the follower's log end.
 const MIN_LAG: i64 = 100_000;
 
-fn config(id: i32) -> NodeConfig {
-    let election_timeout = if id == LEADER.0 { "200" } else { "1000" };
+fn config(id: NodeId) -> NodeConfig {
+    let election_timeout = if id == LEADER { "200" } else { "1000" };
     let entries = [
         ("controller.quorum.election.timeout.ms", election_timeout),
         // One record per millisecond, frequent snapshots with short retention, and many chunks per fetched snapshot.
@@ -33,7 +33,7 @@ fn start_cluster(release: Release) -> Run {
     world.set_wire(Wire::On); // Encode and decode every message. `World::wire_faults` collects any errors.
     add_formatted_voters(&mut world, release, config);
     for id in VOTERS {
-        world.start(NodeId(id));
+        world.start(id);
     }
     Run::with_world(world, ClusterSpec::default())
 }
@@ -49,7 +49,7 @@ fn is_registered(run: &Run, id: NodeId) -> bool {
 /// Keeps `FOLLOWER` down until it lags by `MIN_LAG`, restarts it, and checks that it reaches the leader's metadata image.
 fn assert_follower_catches_up(release: Release) {
     let mut run = start_cluster(release);
-    let is_ready = |run: &Run| VOTERS.iter().all(|id| is_registered(run, NodeId(*id)));
+    let is_ready = |run: &Run| VOTERS.iter().all(|id| is_registered(run, *id));
     assert!(run.run_until(Time::from_secs(20), is_ready), "no leader");
     assert!(node(&run, LEADER).unwrap().is_active());
     let end_at_crash = node(&run, FOLLOWER).unwrap().replica().log_end_offset();

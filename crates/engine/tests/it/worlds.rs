@@ -12,9 +12,9 @@ use releases::Release;
 use storage_tool::{FormatRequest, SeededValues, plan};
 use world::{DiskFault, DownReason, FaultEffect, Machine, NamePattern, World};
 
-pub(crate) const VOTERS: [i32; 3] = [1, 2, 3];
+pub(crate) const VOTERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
-pub(crate) fn config_with(id: i32, overrides: &[(&'static str, &str)]) -> NodeConfig {
+pub(crate) fn config_with(id: NodeId, overrides: &[(&'static str, &str)]) -> NodeConfig {
     let voters = VOTERS
         .map(|id| format!("{id}@controller-{id}:9093"))
         .join(",");
@@ -43,14 +43,14 @@ fn formatted_cluster(seed: u64, release: Release) -> Run {
 pub(crate) fn add_formatted_voters(
     world: &mut World,
     release: Release,
-    config: impl Fn(i32) -> NodeConfig,
+    config: impl Fn(NodeId) -> NodeConfig,
 ) {
     let rules = release.rules();
     for id in VOTERS {
         let config = config(id);
         world.add(config.clone(), release.rules());
-        let mut values = SeededValues::new(Rng::from_seed(id as u64), 1_700_000_000_000);
-        let disk = world.disk_mut(NodeId(id)).unwrap();
+        let mut values = SeededValues::new(Rng::from_seed(id.0 as u64), 1_700_000_000_000);
+        let disk = world.disk_mut(id).unwrap();
         let request = FormatRequest::new("cluster");
         let plan = plan(&rules, config.server(), &request, disk, &mut values).unwrap();
         plan.write(disk, &mut values).unwrap();
@@ -58,15 +58,9 @@ pub(crate) fn add_formatted_voters(
     }
 }
 
-fn started_cluster(seed: u64) -> Run {
-    let mut run = formatted_cluster(seed, Release::V4_4_0);
-    start_all(&mut run);
-    run
-}
-
 fn start_all(run: &mut Run) {
     for id in VOTERS {
-        run.world_mut().start(NodeId(id));
+        run.world_mut().start(id);
     }
 }
 
@@ -75,9 +69,13 @@ fn active_id(run: &Run) -> Option<NodeId> {
     nodes.find(|node| node.is_active()).map(node::Node::id)
 }
 
+fn await_active(run: &mut Run, seconds: u64) {
+    assert!(run.run_until(Time::from_secs(seconds), |run| active_id(run).is_some()));
+}
+
 fn start_and_elect(run: &mut Run) -> NodeId {
     start_all(run);
-    assert!(run.run_until(Time::from_secs(10), |run| active_id(run).is_some()));
+    await_active(run, 10);
     run.run_for(Time::from_secs(2));
     active_id(run).unwrap()
 }
@@ -86,7 +84,7 @@ fn start_and_elect(run: &mut Run) -> NodeId {
 fn fail_over(run: &mut Run) {
     let old_leader = start_and_elect(run);
     run.world_mut().crash(old_leader);
-    assert!(run.run_until(Time::from_secs(10), |run| active_id(run).is_some()));
+    await_active(run, 10);
     run.world_mut().start(old_leader);
     run.run_for(Time::from_secs(3));
 }
@@ -121,7 +119,8 @@ fn hashes_match_the_golden_file() {
 
 #[test]
 fn a_clone_continues_like_the_original() {
-    let mut run = started_cluster(7);
+    let mut run = formatted_cluster(7, Release::V4_4_0);
+    start_all(&mut run);
     run.run_for(Time::from_millis(1_900));
     let mut clone = run.clone();
     for copy in [&mut run, &mut clone] {
@@ -186,11 +185,10 @@ fn another_release_starts_on_the_same_directories() {
     let mut run = formatted_cluster(6, Release::V4_3_1);
     fail_over(&mut run);
     for id in VOTERS {
-        run.world_mut().stop(NodeId(id));
+        run.world_mut().stop(id);
         run.run_for(Time::from_secs(6));
-        run.world_mut()
-            .set_rules(NodeId(id), Release::V4_4_0.rules());
-        run.world_mut().start(NodeId(id));
+        run.world_mut().set_rules(id, Release::V4_4_0.rules());
+        run.world_mut().start(id);
         run.run_for(Time::from_secs(3));
     }
     assert!(active_id(&run).is_some());
@@ -217,10 +215,10 @@ fn every_controller_writes_checkpoints_and_starts_from_them() {
             );
         }
         for id in VOTERS {
-            run.world_mut().crash(NodeId(id));
+            run.world_mut().crash(id);
         }
         start_all(&mut run);
-        assert!(run.run_until(Time::from_secs(10), |run| active_id(run).is_some()));
+        await_active(&mut run, 10);
         let node = run.world().machine(NodeId(1)).unwrap().node().unwrap();
         let snapshot_id = node.replica().log().latest_snapshot_id().unwrap();
         assert!(snapshot_id.offset > 0, "{snapshot_id}");
@@ -244,7 +242,7 @@ fn an_endless_loop_is_reported_and_is_not_an_exit() {
         reason.to_string(),
         "endless loop in the raft thread: Kafka reads the log for ever: nothing is at offset 0, and the log ends at 100"
     );
-    assert!(run.run_until(Time::from_secs(20), |run| active_id(run).is_some()));
+    await_active(&mut run, 20);
 }
 
 #[test]
@@ -253,7 +251,7 @@ fn a_manually_scheduled_world_elects_a_leader() {
     for machine in formatted_run.world().machines() {
         // Elect early to limit the number of events: without network delays, voters fetch every few microseconds until then.
         let overrides = [("controller.quorum.election.timeout.ms", "20")];
-        let config = config_with(machine.id().0, &overrides);
+        let config = config_with(machine.id(), &overrides);
         world.add(config, machine.rules().clone());
         *world.disk_mut(machine.id()).unwrap() = machine.disk().clone();
         world.start(machine.id());
@@ -261,7 +259,7 @@ fn a_manually_scheduled_world_elects_a_leader() {
     assert_eq!(world.step(), None);
     let activated = (0..100_000).any(|step| {
         world.set_clock(Time::from_micros(20 * step));
-        for id in VOTERS.map(NodeId) {
+        for id in VOTERS {
             for thread in Thread::ALL {
                 if world.machine(id).unwrap().node().unwrap().next_at(thread) <= world.now() {
                     world.run_thread(id, thread, &mut ()).unwrap();

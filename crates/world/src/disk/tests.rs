@@ -12,10 +12,10 @@ fn implements_the_disk_contract() {
     disk::suite::run(|_case| (SimDisk::new(), "root".to_owned()));
 }
 
-fn fault(operation: Operation, name: NamePattern, after: u64, effect: FaultEffect) -> DiskFault {
+fn fault(operation: Operation, name: &str, after: u64, effect: FaultEffect) -> DiskFault {
     DiskFault {
         operation: Some(operation),
-        name,
+        name: NamePattern::new(name),
         after,
         effect,
     }
@@ -24,6 +24,12 @@ fn fault(operation: Operation, name: NamePattern, after: u64, effect: FaultEffec
 fn disk() -> SimDisk {
     let mut disk = SimDisk::new();
     disk.create_dir_all("/d").unwrap();
+    disk
+}
+
+fn disk_with(path: &str, content: &'static str) -> SimDisk {
+    let mut disk = disk();
+    disk.put(path, content.into());
     disk
 }
 
@@ -48,8 +54,7 @@ fn a_power_loss_discards_unsynced_data() {
 /// Across seeds, every prefix of the unsynced bytes occurs with every prefix of the directory changes.
 #[test]
 fn a_torn_power_loss_can_keep_any_prefix() {
-    let mut d = disk();
-    d.put("/d/a", Bytes::from_static(b"one"));
+    let mut d = disk_with("/d/a", "one");
     d.append("/d/a", &Bytes::from_static(b"two")).unwrap();
     d.rename("/d/a", "/d/b").unwrap();
     d.create("/d/c").unwrap();
@@ -73,11 +78,8 @@ fn a_torn_power_loss_can_keep_any_prefix() {
 
 #[test]
 fn a_power_loss_before_a_sync_loses_the_append() {
-    let mut d = disk();
-    let pattern = NamePattern::any();
-    let effect = FaultEffect::PowerLoss(None);
-    d.arm(fault(Operation::Sync, pattern, 0, effect));
-    d.put("/d/a", Bytes::from_static(b"one"));
+    let mut d = disk_with("/d/a", "one");
+    d.arm(fault(Operation::Sync, "*", 0, FaultEffect::PowerLoss(None)));
     d.append("/d/a", &Bytes::from_static(b"two")).unwrap();
     assert_eq!(d.sync("/d/a"), Err(DiskError::Crash));
     d.recover();
@@ -86,8 +88,7 @@ fn a_power_loss_before_a_sync_loses_the_append() {
 
 #[test]
 fn a_power_loss_undoes_an_unsynced_truncation() {
-    let mut d = disk();
-    d.put("/d/a", Bytes::from_static(b"synced"));
+    let mut d = disk_with("/d/a", "synced");
     d.truncate("/d/a", 2).unwrap();
     d.append("/d/a", &Bytes::from_static(b"xx")).unwrap();
     assert_eq!(d.read("/d/a").unwrap(), "syxx");
@@ -104,8 +105,12 @@ fn operations_fail_after_a_crash_until_recovery() {
     let mut d = disk();
     d.create("/d/quorum-state.tmp").unwrap();
     d.create("/d/other").unwrap();
-    let pattern = NamePattern::new("quorum-state");
-    d.arm(fault(Operation::Sync, pattern, 2, FaultEffect::Crash));
+    d.arm(fault(
+        Operation::Sync,
+        "quorum-state",
+        2,
+        FaultEffect::Crash,
+    ));
     d.sync("/d/quorum-state.tmp").unwrap();
     d.sync("/d/other").unwrap();
     d.sync("/d/quorum-state.tmp").unwrap();
@@ -132,8 +137,7 @@ fn crashes_at_the_chosen_operation_number() {
 
 #[test]
 fn a_truncation_is_durable_after_the_sync_of_another_file() {
-    let mut d = disk();
-    d.put("/d/a", Bytes::from_static(b"synced"));
+    let mut d = disk_with("/d/a", "synced");
     d.put("/d/b", Bytes::new());
     d.truncate("/d/a", 2).unwrap();
     d.append("/d/a", &Bytes::from_static(b"xx")).unwrap();
@@ -144,8 +148,7 @@ fn a_truncation_is_durable_after_the_sync_of_another_file() {
 
 #[test]
 fn a_full_disk_writes_partially_and_rejects_new_files() {
-    let mut disk = disk();
-    disk.put("/d/log", Bytes::from_static(b"old."));
+    let mut disk = disk_with("/d/log", "old.");
     disk.set_disk_state(DiskState::Full);
     let bytes = Bytes::from_static(b"12345678");
     assert!(disk.append("/d/log", &bytes).is_err());
@@ -160,8 +163,7 @@ fn a_full_disk_writes_partially_and_rejects_new_files() {
 
 #[test]
 fn a_slow_disk_takes_time_for_every_operation() {
-    let mut disk = disk();
-    disk.put("/d/log", Bytes::from_static(b"old."));
+    let mut disk = disk_with("/d/log", "old.");
     disk.read("/d/log").unwrap();
     assert_eq!(disk.take_latency(), Time::ZERO);
     disk.set_disk_state(DiskState::Slow(Time::from_millis(5)));
@@ -173,11 +175,9 @@ fn a_slow_disk_takes_time_for_every_operation() {
 
 #[test]
 fn a_bit_flip_corrupts_only_one_read() {
-    let mut disk = disk();
-    disk.put("/d/log", Bytes::from_static(b"aaaa"));
-    let pattern = NamePattern::new("log");
+    let mut disk = disk_with("/d/log", "aaaa");
     let effect = FaultEffect::FlipBit(32 + 8);
-    disk.arm(fault(Operation::Read, pattern, 1, effect));
+    disk.arm(fault(Operation::Read, "log", 1, effect));
     let reads = [(); 3].map(|()| disk.read("/d/log").unwrap());
     assert_eq!(reads, ["aaaa", "a`aa", "aaaa"]);
 }
@@ -187,8 +187,7 @@ fn a_fault_at_a_rename_matches_the_source_or_the_target() {
     for (name, fires) in [("a.part", true), ("a", true), ("b", false)] {
         let mut d = disk();
         d.create("/d/a.part").unwrap();
-        let pattern = NamePattern::new(name);
-        d.arm(fault(Operation::Rename, pattern, 0, FaultEffect::Crash));
+        d.arm(fault(Operation::Rename, name, 0, FaultEffect::Crash));
         assert_eq!(d.rename("/d/a.part", "/d/a").is_err(), fires, "{name}");
         assert_eq!(d.fired_faults() == [("crash", Operation::Rename)], fires);
     }
@@ -219,8 +218,7 @@ fn only_appended_to_is_none_after_any_other_change() {
 
 #[test]
 fn durably_removing_a_directory_removes_its_files() {
-    let mut d = disk();
-    d.put("/d/a/b", Bytes::from_static(b"one"));
+    let mut d = disk_with("/d/a/b", "one");
     d.remove_dir("/d/a").unwrap();
     d.sync_dir("/d").unwrap();
     d.power_loss();

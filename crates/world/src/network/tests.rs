@@ -9,6 +9,14 @@ const ONE_TO_TWO: Direction = Direction {
     to: NodeId(2),
 };
 
+fn send_at(network: &mut Network, second: u64) -> SendOutcome {
+    network.send(Time::from_secs(second), ONE_TO_TWO, &["a"], 1)
+}
+
+fn at(micros: u64) -> SendOutcome {
+    SendOutcome::Arrives(Time::from_micros(micros))
+}
+
 fn is_lost(network: &mut Network, direction: Direction, kind: &'static str) -> bool {
     network.send(Time::ZERO, direction, &[kind], 1) == SendOutcome::Lost
 }
@@ -16,11 +24,11 @@ fn is_lost(network: &mut Network, direction: Direction, kind: &'static str) -> b
 #[test]
 fn a_link_keeps_order_when_its_delay_shrinks() {
     let mut network = Network::new(Time::from_millis(5));
-    let first = network.send(Time::ZERO, ONE_TO_TWO, &["fetch-request"], 1);
+    let first = send_at(&mut network, 0);
     network.set_delay(ONE_TO_TWO, Time::from_millis(1));
-    let second = network.send(Time::ZERO, ONE_TO_TWO, &["fetch-request"], 1);
-    assert_eq!(first, SendOutcome::Arrives(Time::from_millis(5)));
-    assert_eq!(second, SendOutcome::Arrives(Time::from_micros(5_001)));
+    let second = send_at(&mut network, 0);
+    assert_eq!(first, at(5_000));
+    assert_eq!(second, at(5_001));
 }
 
 #[test]
@@ -60,14 +68,14 @@ fn a_delayed_message_delays_those_behind_it() {
         fate: MessageFault::Delayed(Time::from_secs(1)),
     });
     let arrivals = ["a", "a", "b"].map(|kind| network.send(Time::ZERO, ONE_TO_TWO, &[kind], 1));
-    let at = |micros| SendOutcome::Arrives(Time::from_micros(micros));
+
     assert_eq!(arrivals, [at(1_000), at(1_001_000), at(1_001_001)]);
-    let later = network.send(Time::from_secs(2), ONE_TO_TWO, &["a"], 1);
+    let later = send_at(&mut network, 2);
     assert_eq!(later, at(2_001_000), "only one message was late");
     network.set_delay(ONE_TO_TWO, Time::from_secs(9));
-    network.send(Time::from_secs(3), ONE_TO_TWO, &["a"], 1);
+    send_at(&mut network, 3);
     network.repair(ONE_TO_TWO);
-    let arrival = network.send(Time::from_secs(4), ONE_TO_TWO, &["a"], 1);
+    let arrival = send_at(&mut network, 4);
     assert_eq!(arrival, at(5_000_001), "a new connection carries it");
 }
 
@@ -76,16 +84,11 @@ fn a_bandwidth_limit_queues_messages() {
     let mut network = Network::new(Time::from_millis(1));
     network.set_bandwidth(ONE_TO_TWO, 1_000);
     let arrivals = [500, 100, 0].map(|size| network.send(Time::ZERO, ONE_TO_TWO, &["a"], size));
-    let at = |millis| SendOutcome::Arrives(Time::from_millis(millis));
-    assert_eq!(arrivals[..2], [at(501), at(601)]);
-    assert_eq!(
-        arrivals[2],
-        SendOutcome::Arrives(Time::from_micros(601_001))
-    );
+    assert_eq!(arrivals, [at(501_000), at(601_000), at(601_001)]);
     network.repair(ONE_TO_TWO);
     let now = Time::from_secs(5);
     let unthrottled = network.send(now, ONE_TO_TWO, &["a"], 1_000_000);
-    assert_eq!(unthrottled, at(5_001));
+    assert_eq!(unthrottled, at(5_001_000));
 }
 
 #[test]
@@ -94,7 +97,7 @@ fn jitter_is_bounded() {
     network.set_jitter(Rng::from_seed(1), Time::from_millis(2));
     for second in 0..50 {
         let now = Time::from_secs(second);
-        let SendOutcome::Arrives(at) = network.send(now, ONE_TO_TWO, &["a"], 1) else {
+        let SendOutcome::Arrives(at) = send_at(&mut network, second) else {
             panic!("lost")
         };
         assert!(at >= now + Time::from_millis(1) && at <= now + Time::from_millis(3));
