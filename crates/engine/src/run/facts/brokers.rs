@@ -35,7 +35,7 @@ impl Run {
         })
     }
 
-    pub(super) fn is_unfenced(&self, machine: &Machine, reason: &mut Reason<'_>) -> Truth {
+    pub(super) fn is_unfenced(&self, machine: &Machine, reason: &mut Reason) -> Truth {
         let Some(broker) = machine.process().and_then(NodeView::broker) else {
             reason.set("no broker runs there");
             return Truth::False;
@@ -47,18 +47,14 @@ impl Run {
         self.active().map_or(NO_ACTIVE, |_| Truth::False)
     }
 
-    pub(super) fn is_unfenced_and_in_isr(
-        &self,
-        machine: &Machine,
-        reason: &mut Reason<'_>,
-    ) -> Truth {
+    pub(super) fn is_unfenced_and_in_isr(&self, machine: &Machine, reason: &mut Reason) -> Truth {
         match self.is_unfenced(machine, reason) {
             Truth::True => self.is_in_isr(machine.id(), reason),
             other => other,
         }
     }
 
-    pub(super) fn is_fenced(&self, machine: &Machine, reason: &mut Reason<'_>) -> Truth {
+    pub(super) fn is_fenced(&self, machine: &Machine, reason: &mut Reason) -> Truth {
         let record = self.registration_of(machine.id());
         reason.set(match record {
             Some(_) => "it is unfenced",
@@ -73,7 +69,7 @@ impl Run {
         &self,
         state: PartitionState,
         count: Count,
-        reason: &mut Reason<'_>,
+        reason: &mut Reason,
     ) -> Truth {
         let actual = match self.active_process() {
             Some(node) if node.has_loaded() => {

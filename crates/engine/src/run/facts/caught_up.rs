@@ -11,7 +11,7 @@ use super::{Reason, is_running};
 use crate::run::Run;
 
 impl Run {
-    pub(super) fn is_caught_up(&self, machine: &Machine, reason: &mut Reason<'_>) -> bool {
+    pub(super) fn is_caught_up(&self, machine: &Machine, reason: &mut Reason) -> bool {
         let (true, Some(node)) = (is_running(machine, reason), machine.process()) else {
             return false;
         };

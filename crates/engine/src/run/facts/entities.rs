@@ -17,8 +17,8 @@ use crate::run::Run;
 /// Checks a node's metadata image. The result is unknown if the image is incomplete, or if `node` is `None` (no active controller).
 fn check_image(
     node: Option<NodeView<'_>>,
-    reason: &mut Reason<'_>,
-    check: impl FnOnce(&MetadataImage, &mut Reason<'_>) -> Truth,
+    reason: &mut Reason,
+    check: impl FnOnce(&MetadataImage, &mut Reason) -> Truth,
 ) -> Truth {
     reason.set("there are no metadata to look at");
     match node.map(NodeView::loader) {
@@ -35,10 +35,9 @@ impl Run {
         &self,
         entity: &Entity,
         on: &OnNode,
-        reason: &mut Reason<'_>,
+        reason: &mut Reason,
     ) -> Truth {
-        let check =
-            |image: &MetadataImage, reason: &mut Reason<'_>| contains(image, entity, reason);
+        let check = |image: &MetadataImage, reason: &mut Reason| contains(image, entity, reason);
         match on {
             Some(_) => self.check_processes(on, reason, |node, reason| {
                 check_image(Some(node), reason, check)
@@ -48,7 +47,7 @@ impl Run {
     }
 
     /// Whether a broker is in the ISR of all its partitions. Leaderless partitions are ignored, because their ISR cannot grow.
-    pub(super) fn is_in_isr(&self, id: NodeId, reason: &mut Reason<'_>) -> Truth {
+    pub(super) fn is_in_isr(&self, id: NodeId, reason: &mut Reason) -> Truth {
         let lacks_broker = |partition: &&PartitionRecord| {
             partition.leader >= 0
                 && partition.replicas.contains(&id.0)
@@ -86,7 +85,7 @@ impl Run {
     }
 }
 
-fn contains(image: &MetadataImage, entity: &Entity, reason: &mut Reason<'_>) -> Truth {
+fn contains(image: &MetadataImage, entity: &Entity, reason: &mut Reason) -> Truth {
     reason.set("it does not exist");
     Truth::from(match entity {
         Entity::Topic { name, partitions } => image.topics().by_name(name).is_some_and(|topic| {
@@ -156,7 +155,7 @@ fn matches_leader_and_isr(
     partition: &PartitionRecord,
     leader: Option<NodeId>,
     isr: Option<&[NodeId]>,
-    reason: &mut Reason<'_>,
+    reason: &mut Reason,
 ) -> bool {
     reason.describe(|| match partition.leader {
         ..0 => format!("it has no leader, and the ISR [{}]", joined(&partition.isr)),

@@ -60,7 +60,7 @@ impl Run {
         &self,
         (label, count): (&str, Count),
         on: &OnNode,
-        reason: &mut Reason<'_>,
+        reason: &mut Reason,
         value_of: impl Fn(&Machine) -> Result<i64, Truth>,
     ) -> Truth {
         match self.machines_of(selector_or_leader(on)) {
@@ -73,7 +73,7 @@ impl Run {
     }
 
     /// Checks the log end offset, which is read from disk if the node is down.
-    pub(super) fn has_log_end(&self, count: Count, on: &OnNode, reason: &mut Reason<'_>) -> Truth {
+    pub(super) fn has_log_end(&self, count: Count, on: &OnNode, reason: &mut Reason) -> Truth {
         self.check_count_on(("log end", count), on, reason, |machine| {
             let end = machine.process().map(node::NodeView::log_end_offset);
             Ok(end.unwrap_or_else(|| log_reader::end_offset(machine)))
@@ -84,7 +84,7 @@ impl Run {
         &self,
         count: Count,
         on: &OnNode,
-        reason: &mut Reason<'_>,
+        reason: &mut Reason,
     ) -> Truth {
         // For an explicitly named node that knows no high watermark, `at-least N` is false rather than unknown.
         let is_false_if_unknown = on.is_some() && matches!(count, Count::AtLeast(1..));
@@ -100,7 +100,7 @@ impl Run {
         name: &str,
         count: Count,
         on: &OnNode,
-        reason: &mut Reason<'_>,
+        reason: &mut Reason,
     ) -> Truth {
         self.check_count_on((name, count), on, reason, |machine| {
             if machine.down_reason().is_none() {
@@ -134,7 +134,7 @@ impl Run {
     }
 
     /// Whether the log ends inside a transaction. Snapshots need no check, because none ends inside a transaction.
-    pub(super) fn is_in_transaction(&self, on: &OnNode, reason: &mut Reason<'_>) -> Truth {
+    pub(super) fn is_in_transaction(&self, on: &OnNode, reason: &mut Reason) -> Truth {
         let Some(machines) = self.machines_of(selector_or_leader(on)) else {
             reason.set("there is no such node");
             return NO_SUCH_NODE;
@@ -154,7 +154,7 @@ impl Run {
     pub(super) fn check_fetched_snapshot(
         &self,
         nodes: Option<&Nodes>,
-        reason: &mut Reason<'_>,
+        reason: &mut Reason,
     ) -> Truth {
         let has_fetched = |node: node::NodeView<'_>| node.fetched_snapshot().is_some();
         if let Some(nodes) = nodes {
@@ -171,7 +171,7 @@ impl Run {
         any_fetched.map_or(NONE_RUNNING, Truth::from)
     }
 
-    pub(super) fn has_file(&self, file: &Spanned<FileRef>, reason: &mut Reason<'_>) -> Truth {
+    pub(super) fn has_file(&self, file: &Spanned<FileRef>, reason: &mut Reason) -> Truth {
         let Some(machines) = self.machines_of(file.value.node) else {
             reason.set("there is no such node");
             return NO_SUCH_NODE;

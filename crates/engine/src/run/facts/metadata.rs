@@ -16,8 +16,8 @@ impl Run {
     pub(super) fn check_processes(
         &self,
         on: &OnNode,
-        reason: &mut Reason<'_>,
-        check: impl Fn(NodeView<'_>, &mut Reason<'_>) -> Truth,
+        reason: &mut Reason,
+        check: impl Fn(NodeView<'_>, &mut Reason) -> Truth,
     ) -> Truth {
         let machines = self.machines().filter(|machine| match on {
             Some(on) => self.selector_matches(on.value, machine.id()),
@@ -40,7 +40,7 @@ impl Run {
         &self,
         expected: Option<&str>,
         on: &OnNode,
-        reason: &mut Reason<'_>,
+        reason: &mut Reason,
     ) -> Truth {
         self.check_processes(on, reason, |node, reason| {
             let name = node.image().features().metadata_version().map(version_name);
@@ -57,7 +57,7 @@ impl Run {
         name: &str,
         level: i16,
         on: &OnNode,
-        reason: &mut Reason<'_>,
+        reason: &mut Reason,
     ) -> Truth {
         self.check_processes(on, reason, |node, reason| {
             let features = node.image().features();
@@ -92,7 +92,7 @@ impl Run {
         &self,
         expected: SourceKind,
         on: &OnNode,
-        reason: &mut Reason<'_>,
+        reason: &mut Reason,
     ) -> Truth {
         let last = self.last_activation(on);
         reason.describe(|| match last {
@@ -106,7 +106,7 @@ impl Run {
         &self,
         count: Count,
         on: &OnNode,
-        reason: &mut Reason<'_>,
+        reason: &mut Reason,
     ) -> Truth {
         let last = self.last_activation(on);
         let actual = last.map(|row| row.bootstrap_records as i64);

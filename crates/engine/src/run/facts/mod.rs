@@ -40,27 +40,20 @@ pub(crate) fn positive_facts(condition: &Condition) -> impl Iterator<Item = &Fac
         .map(|clause| clause.fact.unquantified())
 }
 
-/// An optional sink for a description of the actual state. `Discard` avoids formatting text after every event.
-enum Reason<'t> {
-    Discard,
-    Collect(&'t mut String),
-    /// Collects only the node that the description would be about.
-    Subject(&'t mut Option<NodeId>),
+/// A description of the actual state. By default it is not wanted, which avoids formatting text after every event.
+#[derive(Default)]
+struct Reason {
+    is_wanted: bool,
+    text: String,
+    /// The node that the text is about.
+    subject: Option<NodeId>,
 }
 
-impl Reason<'_> {
+impl Reason {
     fn describe(&mut self, describe: impl FnOnce() -> String) {
-        match self {
-            Reason::Collect(text) => **text = describe(),
-            Reason::Subject(subject) => **subject = None,
-            Reason::Discard => {}
-        }
-    }
-
-    /// Names the node that the latest description is about.
-    fn blame(&mut self, id: Option<NodeId>) {
-        if let Reason::Subject(subject) = self {
-            **subject = id;
+        if self.is_wanted {
+            self.text = describe();
+            self.subject = None;
         }
     }
 
@@ -69,9 +62,9 @@ impl Reason<'_> {
     }
 
     fn prefix_node(&mut self, id: NodeId) {
-        self.blame(Some(id));
-        if let Reason::Collect(text) = self {
-            **text = format!("node {id}: {text}");
+        if self.is_wanted {
+            self.text = format!("node {id}: {}", self.text);
+            self.subject = Some(id);
         }
     }
 }
@@ -80,41 +73,46 @@ impl Run {
     /// Whether a condition is true now.
     pub fn holds(&self, condition: &Condition) -> bool {
         let mut clauses = condition.clauses.iter();
-        clauses.all(|clause| self.evaluate_clause(clause, &mut Reason::Discard) == Truth::True)
+        clauses.all(|clause| self.evaluate_clause(clause, &mut Reason::default()) == Truth::True)
     }
 
     /// Evaluates a condition in three-valued logic: negating an unknown value gives unknown, and any false clause makes the result false.
     pub fn evaluate(&self, condition: &Condition) -> Truth {
-        self.evaluate_with(condition, &mut Reason::Discard)
+        self.evaluate_with(condition, &mut Reason::default())
     }
 
     /// Describes the actual state for the first clause that is not true, or else for the last clause.
     pub fn explain(&self, condition: &Condition) -> String {
-        let mut text = String::new();
-        self.evaluate_with(condition, &mut Reason::Collect(&mut text));
-        text
+        self.reason_for(condition).text
     }
 
     /// The node that [`Self::explain`] names as the reason why a condition does not hold.
     pub(super) fn subject_of(&self, condition: &Condition) -> Option<NodeId> {
-        let mut subject = None;
-        self.evaluate_with(condition, &mut Reason::Subject(&mut subject));
-        subject
+        self.reason_for(condition).subject
     }
 
-    fn evaluate_with(&self, condition: &Condition, reason: &mut Reason<'_>) -> Truth {
-        let check = |clause, reason: &mut Reason<'_>| self.evaluate_clause(clause, reason);
+    fn reason_for(&self, condition: &Condition) -> Reason {
+        let mut reason = Reason {
+            is_wanted: true,
+            ..Reason::default()
+        };
+        self.evaluate_with(condition, &mut reason);
+        reason
+    }
+
+    fn evaluate_with(&self, condition: &Condition, reason: &mut Reason) -> Truth {
+        let check = |clause, reason: &mut Reason| self.evaluate_clause(clause, reason);
         all(&condition.clauses, reason, check)
     }
 
-    fn evaluate_clause(&self, clause: &Clause, reason: &mut Reason<'_>) -> Truth {
+    fn evaluate_clause(&self, clause: &Clause, reason: &mut Reason) -> Truth {
         match clause.polarity {
             Polarity::Positive => self.evaluate_fact(&clause.fact, reason),
             Polarity::Negative => !self.evaluate_fact(&clause.fact, reason),
         }
     }
 
-    fn evaluate_fact(&self, fact: &Fact, reason: &mut Reason<'_>) -> Truth {
+    fn evaluate_fact(&self, fact: &Fact, reason: &mut Reason) -> Truth {
         match fact {
             Fact::Active(node) => self.check_role(node.as_ref(), is_active, "active", reason),
             Fact::Claimed(node) => self.check_role(node.as_ref(), is_claiming, "claiming", reason),
@@ -182,14 +180,14 @@ impl Run {
         }
     }
 
-    fn evaluate_on_any_node(&self, fact: &Fact, reason: &mut Reason<'_>) -> Truth {
+    fn evaluate_on_any_node(&self, fact: &Fact, reason: &mut Reason) -> Truth {
         let Some(nodes) = quantifier::nodes_of(fact) else {
             return self.evaluate_fact(fact, reason);
         };
         let mut none_holds = self.all_selectors_match(&nodes);
         for id in self.select_all(&nodes) {
             let on_node = quantifier::with_nodes(fact, Nodes::single(id));
-            let truth = self.evaluate_fact(&on_node, &mut Reason::Discard);
+            let truth = self.evaluate_fact(&on_node, &mut Reason::default());
             if truth == Truth::True {
                 reason.describe(|| format!("it is true for node {id}"));
                 return truth;
@@ -200,13 +198,13 @@ impl Run {
         !none_holds
     }
 
-    fn check_epoch(&self, count: Count, reason: &mut Reason<'_>) -> Truth {
+    fn check_epoch(&self, count: Count, reason: &mut Reason) -> Truth {
         let nodes = self.processes();
         let epoch = nodes.map(|node| i64::from(node.epoch())).max();
         check_count("epoch", count, epoch.ok_or(NONE_RUNNING), reason)
     }
 
-    fn check_response_code(&self, expected: &str, reason: &mut Reason<'_>) -> Truth {
+    fn check_response_code(&self, expected: &str, reason: &mut Reason) -> Truth {
         let code = self.requests.last.and_then(|request| request.code);
         let name = code.map_or("unknown", |code| code.name);
         reason.describe(|| format!("the response is {name}"));
@@ -216,7 +214,7 @@ impl Run {
         )
     }
 
-    fn all_requests_completed(&self, reason: &mut Reason<'_>) -> bool {
+    fn all_requests_completed(&self, reason: &mut Reason) -> bool {
         let unanswered = self.world.pending_admin_requests();
         reason.describe(|| match unanswered {
             0 => "every request has a response".to_owned(),
@@ -231,7 +229,7 @@ impl Run {
         on: Option<&Spanned<NodeSelector>>,
         has_role: impl Fn(NodeView<'_>) -> bool,
         label: &str,
-        reason: &mut Reason<'_>,
+        reason: &mut Reason,
     ) -> Truth {
         let holders = || {
             // A process takes its role from its files when its start begins, and acts in it only afterwards.
@@ -267,8 +265,8 @@ impl Run {
     fn check_each<T: Into<Truth>>(
         &self,
         nodes: &Nodes,
-        reason: &mut Reason<'_>,
-        check: impl Fn(&Run, &Machine, &mut Reason<'_>) -> T,
+        reason: &mut Reason,
+        check: impl Fn(&Run, &Machine, &mut Reason) -> T,
     ) -> Truth {
         let machines = self.machines().filter(|machine| {
             let mut selectors = nodes.0.iter();
@@ -306,7 +304,7 @@ impl Run {
         &self,
         nodes: &Nodes,
         label: &str,
-        reason: &mut Reason<'_>,
+        reason: &mut Reason,
         value_of: impl Fn(&Machine) -> Option<T>,
         detail_of: impl Fn(&Machine, &Machine) -> Option<String>,
     ) -> Truth {
@@ -340,15 +338,15 @@ impl Run {
 /// The conjunction over all items. `reason` describes the first one that is not true, or else the last one.
 fn all<T>(
     items: impl IntoIterator<Item = T>,
-    reason: &mut Reason<'_>,
-    check: impl Fn(T, &mut Reason<'_>) -> Truth,
+    reason: &mut Reason,
+    check: impl Fn(T, &mut Reason) -> Truth,
 ) -> Truth {
     let mut truth = Truth::True;
     for item in items {
         truth = match truth {
             Truth::True => check(item, reason),
             Truth::False => break,
-            unknown => unknown.and(check(item, &mut Reason::Discard)),
+            unknown => unknown.and(check(item, &mut Reason::default())),
         };
     }
     truth
@@ -357,8 +355,8 @@ fn all<T>(
 /// Like `all`, but `reason` is prefixed with the node's id.
 fn all_nodes<'a>(
     machines: impl Iterator<Item = &'a Machine>,
-    reason: &mut Reason<'_>,
-    check: impl Fn(&Machine, &mut Reason<'_>) -> Truth,
+    reason: &mut Reason,
+    check: impl Fn(&Machine, &mut Reason) -> Truth,
 ) -> Truth {
     all(machines, reason, |machine, reason| {
         let truth = check(machine, reason);
@@ -374,7 +372,7 @@ fn check_count(
     label: &str,
     expected: Count,
     value: Result<i64, Truth>,
-    reason: &mut Reason<'_>,
+    reason: &mut Reason,
 ) -> Truth {
     reason.describe(|| match value {
         Ok(value) => format!("{label}: {value}"),
@@ -383,13 +381,13 @@ fn check_count(
     value.map_or_else(|unknown| unknown, |value| expected.matches(value).into())
 }
 
-fn is_running(machine: &Machine, reason: &mut Reason<'_>) -> bool {
+fn is_running(machine: &Machine, reason: &mut Reason) -> bool {
     let down = machine.down_reason();
     reason.describe(|| down.map_or_else(String::new, ToString::to_string));
     down.is_none()
 }
 
-fn has_exited(machine: &Machine, text: Option<&str>, reason: &mut Reason<'_>) -> bool {
+fn has_exited(machine: &Machine, text: Option<&str>, reason: &mut Reason) -> bool {
     let Some(down) = machine.down_reason() else {
         reason.set("it is running");
         return false;
@@ -405,7 +403,7 @@ fn has_exited(machine: &Machine, text: Option<&str>, reason: &mut Reason<'_>) ->
 }
 
 /// Whether a node is registered. For a stopped node: false if the active controller has no registration, otherwise unknown.
-fn check_registered(run: &Run, machine: &Machine, reason: &mut Reason<'_>) -> Truth {
+fn check_registered(run: &Run, machine: &Machine, reason: &mut Reason) -> Truth {
     let Some(node) = machine.process() else {
         reason.set("it is down");
         let active = run.active_process().filter(|node| node.has_loaded());

@@ -10,7 +10,7 @@ use super::{NO_LEADER, Reason, Truth};
 use crate::run::{Run, is_active};
 
 impl Run {
-    pub(super) fn leads(&self, id: NodeId, epoch: i32, reason: &mut Reason<'_>) -> bool {
+    pub(super) fn leads(&self, id: NodeId, epoch: i32, reason: &mut Reason) -> bool {
         let machine = self.leader().and_then(|leader| self.machine(leader));
         let node = machine.and_then(|machine| self.started_process(machine));
         reason.describe(|| match node {
@@ -28,7 +28,7 @@ impl Run {
         current.is_some()
     }
 
-    pub(super) fn is_leader_unchanged(&self, reason: &mut Reason<'_>) -> Truth {
+    pub(super) fn is_leader_unchanged(&self, reason: &mut Reason) -> Truth {
         let first_activation = self.observer.activations().first();
         let first_leader = first_activation.map(|row| (row.node, row.epoch));
         let Some((id, epoch)) = self.effects.marked_leader.or(first_leader) else {
@@ -49,7 +49,7 @@ impl Run {
     }
 
     /// Whether a controller is active and has committed a metadata.version.
-    pub(super) fn is_ready(&self, reason: &mut Reason<'_>) -> bool {
+    pub(super) fn is_ready(&self, reason: &mut Reason) -> bool {
         let is_ready = self.processes().any(|node| {
             let committed = || {
                 let Some(controller) = node.model().and_then(node::Node::controller) else {
@@ -92,12 +92,7 @@ impl Run {
         }
     }
 
-    pub(super) fn has_advanced(
-        &self,
-        nodes: &Nodes,
-        offset: i64,
-        reason: &mut Reason<'_>,
-    ) -> Truth {
+    pub(super) fn has_advanced(&self, nodes: &Nodes, offset: i64, reason: &mut Reason) -> Truth {
         let ids = self.select_all(nodes).into_iter();
         let mut running = ids.filter_map(|id| self.process(id));
         reason.describe(|| {
@@ -110,7 +105,7 @@ impl Run {
         }
     }
 
-    pub(super) fn is_converged(&self, reason: &mut Reason<'_>) -> bool {
+    pub(super) fn is_converged(&self, reason: &mut Reason) -> bool {
         let mut first = None;
         for machine in self.machines() {
             let id = machine.id();
@@ -121,14 +116,14 @@ impl Run {
             });
             let Some(state) = state else {
                 reason.describe(|| format!("node {id} is down or knows no leader"));
-                reason.blame(Some(id));
+                reason.subject = Some(id);
                 return false;
             };
             if *first.get_or_insert(state) != state {
                 reason.describe(|| {
                     format!("node {id} differs from the first node in leader, epoch or log end")
                 });
-                reason.blame(Some(id));
+                reason.subject = Some(id);
                 return false;
             }
         }
@@ -141,7 +136,7 @@ impl Run {
     }
 
     /// Whether the committed voter set of the leader contains a node.
-    pub(super) fn is_voter(&self, id: NodeId, reason: &mut Reason<'_>) -> Truth {
+    pub(super) fn is_voter(&self, id: NodeId, reason: &mut Reason) -> Truth {
         let Some(node) = self.leading_process() else {
             reason.set(NO_LEADER);
             return Truth::Unknown(NO_LEADER);
@@ -161,7 +156,7 @@ impl Run {
         &self,
         role: &Spanned<NodeSelector>,
         test: fn(Truth) -> Truth,
-        reason: &mut Reason<'_>,
+        reason: &mut Reason,
     ) -> Truth {
         let nodes = Nodes(vec![role.clone()]);
         self.check_each(&nodes, reason, |_, machine, reason| {
@@ -169,7 +164,7 @@ impl Run {
         })
     }
 
-    pub(super) fn is_voter_at(&self, id: NodeId, port: u16, reason: &mut Reason<'_>) -> Truth {
+    pub(super) fn is_voter_at(&self, id: NodeId, port: u16, reason: &mut Reason) -> Truth {
         let is_voter = self.is_voter(id, reason);
         let leader = self.leading_process();
         let voter = leader.and_then(|node| node.voters().voter(id));
@@ -187,7 +182,7 @@ impl Run {
         log.map_or(0, invariants::logs::ReplicaLog::end_of_changes)
     }
 
-    pub(super) fn is_quiescent(&self, reason: &mut Reason<'_>) -> bool {
+    pub(super) fn is_quiescent(&self, reason: &mut Reason) -> bool {
         let Some(active) = self.active() else {
             reason.set("no node is active");
             return false;

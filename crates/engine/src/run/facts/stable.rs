@@ -105,9 +105,9 @@ struct WritableCluster<'a> {
 }
 
 impl Run {
-    pub(super) fn is_stable(&self, reason: &mut Reason<'_>) -> bool {
+    pub(super) fn is_stable(&self, reason: &mut Reason) -> bool {
         // A wait asks after every event, and one node decides the answer far more cheaply than the whole cluster.
-        if matches!(reason, Reason::Discard) && self.is_last_node_still_pending() {
+        if !reason.is_wanted && self.is_last_node_still_pending() {
             return false;
         }
         let is_writable = self.is_writable(reason);
@@ -119,9 +119,8 @@ impl Run {
             Some((id, pending)) => self.describe_pending(id, pending),
             None => "no node has anything left to do".to_owned(),
         });
-        let pending_node = pending.map(|(id, _)| id);
-        reason.blame(pending_node);
-        LAST_PENDING.set(pending_node);
+        reason.subject = pending.map(|(id, _)| id);
+        LAST_PENDING.set(reason.subject);
         pending.is_none()
     }
 

@@ -48,10 +48,10 @@ impl Run {
     }
 
     pub(in crate::run) fn is_writable_now(&self) -> bool {
-        self.is_writable(&mut Reason::Discard)
+        self.is_writable(&mut Reason::default())
     }
 
-    pub(super) fn is_writable(&self, reason: &mut Reason<'_>) -> bool {
+    pub(super) fn is_writable(&self, reason: &mut Reason) -> bool {
         let is_ready = self.is_ready(reason);
         let Some(leader) = self.active_process().filter(|_| is_ready) else {
             return false;
@@ -75,7 +75,7 @@ impl Run {
         obstacle.is_none()
     }
 
-    pub(super) fn check_outage(&self, bound: Count, reason: &mut Reason<'_>) -> Truth {
+    pub(super) fn check_outage(&self, bound: Count, reason: &mut Reason) -> Truth {
         const NEVER_WRITABLE: &str = "the quorum has not been writable yet";
         let Some(longest) = self.longest_outage_since_mark() else {
             reason.set(NEVER_WRITABLE);
