@@ -107,13 +107,14 @@ pub struct Machine {
     pub(super) listens_at: Time,
     /// How often the kernel has forgotten its sockets.
     pub(super) power_losses: u32,
-    /// Whether a power loss has interrupted a sync of the last process.
-    pub(super) has_undone_syncs: bool,
-    pub(super) thread_events: u64,
+    /// Whether a power loss has interrupted a sync of the last process, and so has taken back what that sync was to keep.
+    pub has_undone_syncs: bool,
+    /// The number of events that threads of this machine have run. [`NodeView::callbacks`] are those of the last one.
+    pub thread_events: u64,
     /// Whether the last process continues one that was leading when its files were copied.
     pub(super) resumed_as_leader: bool,
-    /// Whether a log segment was not durable when the last process started.
-    pub(super) started_with_unsynced_log: bool,
+    /// Whether the last process has started on a log that was not durable.
+    pub started_with_unsynced_log: bool,
     /// The keys in `World::messages` of the messages that arrived during a pause.
     pub(super) buffered_messages: Vec<u32>,
     /// The messages that wait for a sync, each with the time at which that ends.
@@ -131,12 +132,13 @@ pub struct Machine {
     pub(super) resumed_at: Time,
     /// When each replica last fetched from this machine.
     pub(super) fetches: Vec<(NodeId, Time)>,
-    /// When each replica's last `BeginQuorumEpoch` response arrived.
-    pub(super) epoch_responses: BTreeMap<NodeId, Time>,
+    /// The arrival time of each replica's last `BeginQuorumEpoch` response.
+    pub epoch_responses: BTreeMap<NodeId, Time>,
     /// The last epoch whose leader has accepted an `UpdateRaftVoter` request of the current process.
     pub(super) voter_update_epoch: Option<i32>,
-    pub(super) sent_requests: SentRequests,
-    pub(super) last_error: Option<LastError>,
+    pub sent_requests: SentRequests,
+    /// The last error that the latest process has received, unless a later success has made it obsolete.
+    pub last_error: Option<LastError>,
     /// The number of the last request for the finalized features, and the `kraft.version` when the node responded.
     pub(super) reported_kraft_version: Option<(u32, i16)>,
 }
@@ -316,12 +318,6 @@ impl Machine {
         matches!(self.halt_reason, Some(Termination::Stopped))
     }
 
-    /// Whether a power loss has interrupted a sync of the last process, and so has taken back what that sync was to keep.
-    #[doc(hidden)]
-    pub fn has_undone_syncs(&self) -> bool {
-        self.has_undone_syncs
-    }
-
     pub fn is_paused(&self) -> bool {
         matches!(self.process, ProcessState::Paused(_))
     }
@@ -401,18 +397,6 @@ impl Machine {
         entry.map(|(_, at)| *at)
     }
 
-    /// The arrival time of each replica's last `BeginQuorumEpoch` response.
-    #[doc(hidden)]
-    pub fn epoch_responses(&self) -> &BTreeMap<NodeId, Time> {
-        &self.epoch_responses
-    }
-
-    /// Whether the last process has started on a log that was not durable.
-    #[doc(hidden)]
-    pub fn has_started_with_unsynced_log(&self) -> bool {
-        self.started_with_unsynced_log
-    }
-
     pub(super) fn record_fetch(&mut self, replica: NodeId, now: Time) {
         let mut fetches = self.fetches.iter_mut();
         match fetches.find(|(id, _)| *id == replica) {
@@ -421,24 +405,9 @@ impl Machine {
         }
     }
 
-    /// The number of events that threads of this machine have run. [`NodeView::callbacks`] are those of the last one.
-    pub fn thread_events(&self) -> u64 {
-        self.thread_events
-    }
-
     /// The number of process starts on this machine, including failed ones.
     pub fn starts(&self) -> u32 {
         self.starts
-    }
-
-    #[doc(hidden)]
-    pub fn sent_requests(&self) -> SentRequests {
-        self.sent_requests
-    }
-
-    /// The last error that the latest process has received, unless a later success has made it obsolete.
-    pub fn last_error(&self) -> Option<LastError> {
-        self.last_error
     }
 
     /// The `kraft.version` that Kafka adds to its response to this request for the finalized features, if it is the latest one.

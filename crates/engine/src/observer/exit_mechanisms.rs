@@ -124,7 +124,7 @@ impl MachineObserver<'_> {
     }
 
     fn has_ignored_leader_address(&self) -> bool {
-        let offered = self.machine.sent_requests().epoch_with_leader_address;
+        let offered = self.machine.sent_requests.epoch_with_leader_address;
         let process = self.machine.last_process();
         offered.zip(process).is_some_and(|(epoch, node)| {
             node.rules().raft.update_voter_leader_address == UpdateVoterLeaderAddress::WhenAbsent

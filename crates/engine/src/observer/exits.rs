@@ -166,7 +166,7 @@ impl MachineObserver<'_> {
                 && replica.is_some_and(|node| node.voters().voter(*id).is_none())
         };
         // Whether a removed voter responded to this leader's `BeginQuorumEpoch` just before the exit.
-        let has_removed_responder = machine.epoch_responses().iter().any(|(responder, at)| {
+        let has_removed_responder = machine.epoch_responses.iter().any(|(responder, at)| {
             history
                 .last_led
                 .get(&self.id)
@@ -232,10 +232,10 @@ impl MachineObserver<'_> {
 
     /// Reports what a power loss has left of the log, before the observer reads the shorter log.
     pub(super) fn on_power_loss(&mut self, state: &MachineState) {
-        if self.machine.has_undone_syncs() {
+        if self.machine.has_undone_syncs {
             self.on_interrupted_sync(state);
         }
-        if self.machine.has_started_with_unsynced_log() {
+        if self.machine.started_with_unsynced_log {
             self.begin_precondition(Precondition::LostUnsyncedTail);
         }
         let snapshot_end = latest_snapshot(self.machine).map_or(0, |id| id.offset);

@@ -206,7 +206,7 @@ impl MachineObserver<'_> {
     fn observe_callbacks(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         let mut violation = None;
         // A machine is also observed when no thread has run, such as after a sync or a command.
-        let is_new = state.callbacks_of.update(self.machine.thread_events());
+        let is_new = state.callbacks_of.update(self.machine.thread_events);
         for (listener, callback) in node.callbacks().iter().filter(|_| is_new) {
             let sequence = &mut state.sequences[*listener as usize];
             violation = violation.or(match *callback {

@@ -152,7 +152,7 @@ impl MachineObserver<'_> {
             self.report_fact(fact);
         }
         if !faults.has_io_error && !faults.is_edited {
-            let sent = self.machine.sent_requests();
+            let sent = self.machine.sent_requests;
             self.report_fact(Fact::RequestsSent {
                 process: node.into(),
                 voter_updates: sent.voter_updates,

@@ -33,7 +33,7 @@ impl Run {
     /// The node that keeps a condition from holding, if it has an outstanding error. While no controller is active, that is any node.
     pub fn stalled_node(&self, condition: &Condition) -> Option<StalledNode> {
         let stalled = |machine: &Machine| {
-            let (node, last_error) = (machine.process()?, machine.last_error()?);
+            let (node, last_error) = (machine.process()?, machine.last_error?);
             // A leader does not fetch, so no success supersedes the errors of its search for a leader.
             let is_obsolete =
                 node.role() == Role::Leader && last_error.error == Errors::NOT_LEADER_OR_FOLLOWER;
