@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::playback::{Options, StopRule};
+use engine::playback::{Options, StopRule, Trial};
 use engine::run::Run;
 use invariants::known_failures::{KnownFailure, Precondition};
 use invariants::{CheckSummary, ExitJustification, Skip};
@@ -23,34 +23,29 @@ fn parse_semicolon_separated(commands: &str) -> Scenario {
     scenario::parse(&text).expect(commands)
 }
 
-fn run_of(scenario: &Scenario) -> Run {
+fn trial_of(scenario: &Scenario) -> Trial {
     let (options, stop) = (Options::default(), StopRule::Stuck(Time::MAX));
     let trial = trial(scenario, &options, &InputFiles::new(), stop).unwrap();
     assert!(trial.is_complete, "cannot run {scenario}");
-    trial.run
+    trial
+}
+
+fn run_of(commands: &str) -> Run {
+    trial_of(&parse_semicolon_separated(commands)).run
 }
 
 #[test]
 fn a_trial_that_ends_early_continues_with_its_waiting_commands() {
     let scenario = parse_semicolon_separated(&format!("{DYNAMIC}; at 8s crash 1; at 10s crash 2"));
-    let (options, stop) = (Options::default(), StopRule::Stuck(Time::MAX));
-    let mut trial = trial(&scenario, &options, &InputFiles::new(), stop).unwrap();
+    let mut trial = trial_of(&scenario);
     trial.continue_until(Time::from_secs(9));
-    let runs = |id| {
-        trial
-            .run
-            .world()
-            .machine(NodeId(id))
-            .unwrap()
-            .process()
-            .is_some()
-    };
+    let runs = |id| trial.run.is_up(NodeId(id));
     assert!(trial.is_complete && !runs(1) && runs(2));
 }
 
 /// Runs the commands, and returns the results other than violations: checked invariants, skipped checks and process exits.
 fn summary_of(commands: &str) -> CheckSummary {
-    run_of(&parse_semicolon_separated(commands)).check_summary()
+    run_of(commands).check_summary()
 }
 
 fn justifications(summary: &CheckSummary) -> Vec<Option<ExitJustification>> {
@@ -97,7 +92,7 @@ fn the_exits_of_findings_have_causes() {
         let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../simulations/findings");
         let text = std::fs::read_to_string(format!("{folder}/{file}.scenario")).expect(file);
         let scenario = scenario::parse(&text).expect(file);
-        let run = run_of(&scenario);
+        let run = trial_of(&scenario).run;
         let exit = [run.check_summary().process_exits.remove(0).violation];
         let causes = ScenarioInputs::new(&scenario, &Options::default(), &InputFiles::new())
             .causes(&exit, &run.check_summary(), run.world().events());
@@ -214,9 +209,9 @@ fn the_reference_model_accepts_what_kafka_does() {
         "unregister-broker 11; broker-heartbeat 11",
         "create-topic a; run 1s; kill all; back-up 1 as saved; wipe all; restore saved to 1; start 1; run 5s; delete-topic a",
     ] {
-        let run = run_of(&parse_semicolon_separated(&format!(
+        let run = run_of(&format!(
             "{WITH_BROKER}; start 11; run 3s; create-topic b; run 1s; {commands}; run 1s"
-        )));
+        ));
         let violation = run.observer().invariants().violations().first();
         assert_eq!(violation, None, "{commands}");
         assert!(run.check_summary().checked.contains("LIN-2"));

@@ -1,6 +1,7 @@
 //! [`ScenarioInputs`]: all that the run of a scenario depends on.
 
 use engine::playback::{InputFiles, Options};
+use releases::Release;
 use scenario::action::Declaration;
 use scenario::{Command, Scenario};
 
@@ -34,13 +35,19 @@ impl<'a> ScenarioInputs<'a> {
         }
     }
 
+    pub(crate) fn has_jars(self) -> bool {
+        self.scenario.has_jars() || self.options.release.is_some_and(Release::runs_on_jars)
+    }
+
     /// The ids of the bugs and the changes of rules that the scenario or the options add.
     pub(crate) fn injected_bugs(self) -> Vec<String> {
-        let statements = self.scenario.all_statements().into_iter();
-        let declared = statements.filter_map(|statement| match &statement.command.value {
-            Command::Declaration(Declaration::With(bug)) => Some(&bug.value),
-            _ => None,
-        });
+        let declared = self
+            .scenario
+            .all_commands()
+            .filter_map(|command| match command {
+                Command::Declaration(Declaration::With(bug)) => Some(&bug.value),
+                _ => None,
+            });
         let overrides = &self.options.bug_overrides.with;
         declared.chain(overrides).cloned().collect()
     }

@@ -2,15 +2,14 @@
 
 use engine::ViolationFilter;
 use engine::judge::{Judgement, Policy, Status};
-use engine::playback::{InputFiles, Options};
-use engine::playback::{StopRule, run_until};
+use engine::playback::{InputFiles, Options, StopRule};
 use invariants::{CheckSummary, Skip, Violation};
 use scenario::{Problem, Scenario};
 
 use crate::inputs::ScenarioInputs;
 use crate::known_bugs::causes_in_model;
-use crate::real_nodes::RunOnJars;
-use crate::shrink::file_loader;
+use crate::real_nodes::causes_on_jars;
+use crate::shrink::trial;
 
 /// The verdict on a generated run with this number of events. It gets the causes that `kraftsim run` finds for its `scenario`.
 pub fn generated_verdict(
@@ -29,7 +28,7 @@ pub fn generated_verdict(
 pub fn observed_verdict(summary: &CheckSummary, policy: Policy) -> Judgement {
     let mut judgement = Judgement::new(summary.clone(), policy);
     judgement.attribute(Status::Failed, &[], |violations| {
-        RunOnJars::new(summary).causes(violations)
+        causes_on_jars(summary, None, violations)
     });
     judgement
 }
@@ -62,25 +61,19 @@ impl ScenarioInputs<'_> {
         summary: &CheckSummary,
         events: u64,
     ) -> Vec<Vec<&'static str>> {
-        if self.scenario.has_jars()
-            || self
-                .options
-                .release
-                .is_some_and(releases::Release::runs_on_jars)
-            || summary.skipped.contains(&Skip::RealNode)
-        {
-            return RunOnJars::new(summary).of_scenario(self).causes(violations);
+        if self.has_jars() || summary.skipped.contains(&Skip::RealNode) {
+            return causes_on_jars(summary, Some(self), violations);
         }
         causes_in_model(self, summary, violations, events)
     }
 
     /// Returns the verdict, without causes, and the number of simulated events.
     fn run_once(self) -> Result<(Judgement, u64), Problem> {
-        let trial = run_until(
+        let trial = trial(
             self.scenario,
             self.options,
+            self.files,
             StopRule::InvalidCommand,
-            &mut file_loader(self.files),
         )?;
         Ok((trial.judge(), trial.run.world().events()))
     }

@@ -5,7 +5,6 @@ use engine::run::BugOverrides;
 use invariants::{CheckSummary, Violation};
 use releases::{KnownBug, Mutant, Release, Rules};
 use std::collections::BTreeSet;
-use std::fmt;
 
 /// Reruns without these bugs, with the original schedule or another one of this number. `None` if it cannot run.
 type RerunWithout<'a> = &'a dyn Fn(&[&str], Option<u64>) -> Option<Rerun>;
@@ -18,12 +17,6 @@ pub struct ModelRun<'a> {
     pub releases: &'a BTreeSet<Release>,
     pub bugs: &'a BugOverrides,
     pub rerun: RerunWithout<'a>,
-}
-
-impl fmt::Debug for ModelRun<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("ModelRun").finish_non_exhaustive()
-    }
 }
 
 impl ModelRun<'_> {

@@ -59,9 +59,7 @@ pub enum RemedyEffect {
 impl ScenarioInputs<'_> {
     /// Reruns the scenario up to this violation of its run, with the remedy and with a control.
     pub fn try_remedy(self, remedy: Remedy, violation: &Violation) -> RemedyEffect {
-        let has_jars =
-            self.scenario.has_jars() || self.options.release.is_some_and(Release::runs_on_jars);
-        if has_jars {
+        if self.has_jars() {
             return RemedyEffect::Unknown;
         }
         self.effect(remedy, violation).unwrap_or_default()

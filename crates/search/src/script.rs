@@ -198,7 +198,7 @@ impl Script {
         }
         if let Some((at, release)) = first_start {
             let start = ProcessAction::Start(Nodes::all(), release);
-            commands.insert(at, Command::Action(start.into()));
+            commands.insert(at, start.into());
         }
         Script { commands }
     }

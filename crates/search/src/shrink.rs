@@ -5,8 +5,7 @@ use std::sync::Mutex;
 
 use determinism::Time;
 use engine::ViolationFilter;
-use engine::playback::{InputFiles, Options, Trial};
-use engine::playback::{StopRule, run_until};
+use engine::playback::{InputFiles, Options, StopRule, Trial, run_until};
 use engine::run::Files;
 use invariants::Violation;
 use invariants::known_failures::KnownFailure;

@@ -38,7 +38,7 @@ fn observed_causes(text: &str, id: &str) -> Vec<Causes> {
     let mut violations = summary.violations().to_vec();
     violations.retain(|violation| violation.id == id);
     assert!(!violations.is_empty(), "{id} holds in {text}");
-    RunOnJars::new(summary).causes(&violations)
+    causes_on_jars(summary, None, &violations)
 }
 
 #[test]
@@ -97,9 +97,8 @@ fn a_new_bug_with_the_symptom_of_a_known_one_has_no_cause() {
 fn causes_on_model(text: &str, violation: &Violation) -> Causes {
     let scenario = scenario::parse(&format!("release 4.4.0+jars\n{text}")).unwrap();
     let (summary, options, files) = Default::default();
-    let run =
-        RunOnJars::new(&summary).of_scenario(ScenarioInputs::new(&scenario, &options, &files));
-    run.causes(std::slice::from_ref(violation)).concat()
+    let inputs = ScenarioInputs::new(&scenario, &options, &files);
+    causes_on_jars(&summary, Some(inputs), std::slice::from_ref(violation)).concat()
 }
 
 fn first_violation(text: &str) -> Violation {
