@@ -155,8 +155,8 @@ impl<'a> Sweep<'a> {
         let first_entry = outcome.began[statements(&scenario.lines[..start_line]).count()];
         let edits = overlaps.edits.unwrap_or_default();
         let (planner, points) = Planner::of(&outcome.journal, &edits, first_entry);
-        ScenarioInputs::new(scenario, options, files)
-            .attribute(&mut outcome.judgement, outcome.events);
+        let inputs = ScenarioInputs::new(scenario, options, files);
+        inputs.attribute(&mut outcome.judgement, outcome.events);
         Ok(Sweep {
             scenario,
             files,
@@ -168,7 +168,7 @@ impl<'a> Sweep<'a> {
             began: outcome.began.clone(),
             outages: overlaps.outages.unwrap_or_default(),
             without: classify(&outcome.judgement),
-            recovery: Recovery::of(scenario, options, files, &outcome)?,
+            recovery: Recovery::of(inputs, &outcome.judgement.policy)?,
             policy: outcome
                 .judgement
                 .policy_with(AddedFaults::RequestsMustSucceed),

@@ -9,7 +9,7 @@ use scenario::Command;
 
 use crate::expected::ExpectedState;
 use crate::fault::{InjectedFault, is_within_model};
-use crate::operator::Operator;
+use crate::operator::{Operator, PathEnded, Progress};
 use crate::path::{PlannedStep, UpgradePath};
 use crate::preamble;
 use crate::unsupported_step::Aftermath;
@@ -85,7 +85,7 @@ impl<'a> Execution<'a> {
                     }
                     None => verify_step(&mut operator, &states, number),
                 })
-                .is_some();
+                .is_ok();
             (cluster, aftermath) = (operator.cluster, operator.aftermath);
             let fault = operator.fault.map(|fault| fault.concluded(&cluster));
             executed.push((cluster.run.now(), fault));
@@ -115,7 +115,7 @@ impl<'a> Execution<'a> {
     /// The run as commands, which `kraftsim run` judges as `policy` does.
     pub(crate) fn script(&self, policy: &Policy) -> Vec<Command> {
         let accept = policy.accept_line(&self.summary).into_iter();
-        accept.chain(self.cluster.clone().into_script().0).collect()
+        accept.chain(self.cluster.director.script.clone()).collect()
     }
 
     pub(crate) fn events(&self) -> u64 {
@@ -132,12 +132,8 @@ impl<'a> Execution<'a> {
     }
 }
 
-/// Carries out one step, after the `earlier` faults of the path. Returns `None` if the step cannot be completed.
-fn execute_step(
-    operator: &mut Operator<'_>,
-    number: usize,
-    earlier: &[InjectedFault],
-) -> Option<()> {
+/// Carries out one step, after the `earlier` faults of the path.
+fn execute_step(operator: &mut Operator<'_>, number: usize, earlier: &[InjectedFault]) -> Progress {
     let path = operator.path;
     let PlannedStep { step, fault, .. } = path.steps[number];
     operator.prepare(step)?;
@@ -146,9 +142,9 @@ fn execute_step(
     };
     // Run the step without the fault first, because the fault could mask a failure of the step itself. Real nodes cannot be cloned.
     let mut trial = (!path.has_jars()).then(|| operator.clone());
-    if let Some(failed) = trial.take_if(|trial| trial.execute(step).is_none()) {
+    if let Some(failed) = trial.take_if(|trial| trial.execute(step).is_err()) {
         *operator = failed;
-        return None;
+        return Err(PathEnded);
     }
     let (mut fault, mut rng) = (InjectedFault::new(kind), operator.rng.fork("fault"));
     match kind {
@@ -176,11 +172,11 @@ fn execute_step(
     operator.take_long_pause(None)?;
     fault.end(&mut operator.cluster);
     operator.end_leader_isolation();
-    Some(())
+    Ok(())
 }
 
 /// Lets the clients work after a supported step, and checks the cluster.
-fn verify_step(operator: &mut Operator<'_>, states: &[ExpectedState], number: usize) -> Option<()> {
+fn verify_step(operator: &mut Operator<'_>, states: &[ExpectedState], number: usize) -> Progress {
     // The first step prepares for every later change, and each other step follows its own.
     let others = if number == 0 {
         operator.build_history()?;

@@ -9,7 +9,7 @@ use engine::run::Run;
 use records::NodeId;
 use scenario::action::{NetworkAction, Nodes, ProcessAction};
 use scenario::duration;
-use search::workload::{Cluster, Fault, Faults, Placement};
+use search::workload::{Cluster, Draw, Fault, Faults, Placement};
 
 use crate::expected::ExpectedState;
 use crate::step::Step;
@@ -106,8 +106,8 @@ impl InjectedFault {
             Moment::DiskOperation(rng.range(1, max_operations) as u32)
         } else {
             Moment::Period {
-                start: run.now() + Time::from_millis(rng.below(window_ms)),
-                length: Time::from_millis(rng.range(1_000, 8_000)),
+                start: run.now() + rng.millis(0..window_ms),
+                length: rng.millis(1_000..8_000),
             }
         };
         self.target = rng.pick(nodes).map(|node| (*node, moment));
@@ -205,7 +205,7 @@ impl InjectedFault {
     }
 
     fn effect_count(&self, cluster: &Cluster) -> u64 {
-        let effects = cluster.director.fault_effects();
+        let effects = &cluster.director.fault_effects;
         effects.count(&cluster.run, self.kind, self.node())
     }
 }
@@ -227,9 +227,9 @@ fn disk_operations(kind: Fault, before: &Run, after: &Run) -> Vec<(NodeId, Momen
 /// Periods that begin near a journal entry (a start, election, activation or response), where a fault does the most harm.
 fn periods(kind: Fault, before: &Run, after: &Run, rng: &mut Rng) -> Vec<(NodeId, Moment)> {
     let entries = &after.observer().journal()[before.observer().journal().len()..];
-    let length = Time::from_millis(rng.range(1_000, 8_000));
+    let length = rng.millis(1_000..8_000);
     let earlier_ms = rng.below(2) * 30;
-    let later_by = Time::from_millis(rng.below(30));
+    let later_by = rng.millis(0..30);
     // The other faults need the process, which may not run before the entry.
     let may_be_early = kind.is_of_network() || matches!(kind, Fault::FullDisk | Fault::SlowDisk);
     let earlier_by = Time::from_millis(if may_be_early { earlier_ms } else { 0 });

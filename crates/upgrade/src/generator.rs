@@ -19,7 +19,7 @@ use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::step::Step;
 use crate::stored_config::{Scope, differing_configs, differing_properties};
 use search::workload::{
-    Fault, pick, random_environment, random_start_time, random_zone_latency, supports,
+    Draw, Fault, random_environment, random_start_time, random_zone_latency, supports,
 };
 
 /// How many supported paths are searched for a point at which one kind of unsupported step applies.
@@ -181,7 +181,7 @@ impl Generator {
             });
         }
         let rng = &mut Rng::from_seed(seed).fork("operator");
-        let (from, to) = pick(rng, &self.pairs()?);
+        let (from, to) = rng.choose(&self.pairs()?);
         if self.has_unsupported_step {
             for step in unsupported::candidates(&self.from, rng) {
                 for _ in 0..PATHS_PER_UNSUPPORTED_STEP {
@@ -251,11 +251,11 @@ impl Generator {
         let versions = [&[oldest, oldest, older, older][..], &[latest; 4]].concat();
         let histories = [Metadata, Metadata, Snapshots, Snapshots, DeletedLogStart];
         let mut setup = Setup {
-            metadata_version: pick(rng, &versions),
-            quorum: self.quorum.unwrap_or(pick(rng, &QuorumKind::ALL)),
-            voters: pick(rng, &self.voters),
-            brokers: pick(rng, &self.brokers),
-            history: pick(rng, &histories),
+            metadata_version: rng.choose(&versions),
+            quorum: self.quorum.unwrap_or(rng.choose(&QuorumKind::ALL)),
+            voters: rng.choose(&self.voters),
+            brokers: rng.choose(&self.brokers),
+            history: rng.choose(&histories),
             ..Setup::new(release)
         };
         setup.observers = usize::from(setup.quorum == QuorumKind::Dynamic && rng.chance(1, 3));
@@ -274,7 +274,7 @@ fn add_differences(path: &mut UpgradePath, to: Release, rng: &mut Rng) {
     // Brokers validate their own defaults, and the model does not know all of their rules.
     configs.retain(|config| config.scope == Scope::Topic || path.setup.brokers == Brokers::None);
     rng.shuffle(&mut configs);
-    configs.truncate(pick(rng, &[0, 1, 1, 2, 3]));
+    configs.truncate(rng.choose(&[0, 1, 1, 2, 3]));
     if path.setup.history != History::None {
         path.configs = configs;
         let mut properties = differing_properties(path.setup.release, to);

@@ -28,7 +28,7 @@ use crate::precaution::Precaution;
 use crate::step::{FeatureLevel, NodeList, RollOrder, Step, UnsupportedStep};
 use crate::unsupported_step::Aftermath;
 use crate::{preamble, requests};
-use search::workload::{Cluster, pick, selector, update_feature};
+use search::workload::{Cluster, Draw, selector, update_feature};
 
 const TIMEOUT: Time = Pacing::UPGRADE_PATH.timeout;
 /// The limit of each wait after an unsupported step. It outlasts every fault.
@@ -36,7 +36,7 @@ const PATIENCE: Time = Time::from_secs(20);
 /// Isolated leaders can prevent progress for any time, so the fault ends when it has held up a wait for this long.
 const MAX_ISOLATION_TIME: Time = Time::from_secs(20);
 
-/// Executes the steps of a path. Methods return `None` if a violation or a process exit ends the path.
+/// Executes the steps of a path.
 #[derive(Clone, Debug)]
 pub(crate) struct Operator<'a> {
     pub(crate) cluster: Cluster,
@@ -55,15 +55,17 @@ pub(crate) struct Operator<'a> {
 }
 
 /// A violation or a process exit has ended the path.
-pub(super) struct PathEnded;
+pub(crate) struct PathEnded;
+
+pub(crate) type Progress = Result<(), PathEnded>;
 
 impl Operator<'_> {
     /// Runs the fault-free preparation of a step. A disk is erased only after the other nodes hold every committed record.
-    pub(crate) fn prepare(&mut self, step: Step) -> Option<()> {
+    pub(crate) fn prepare(&mut self, step: Step) -> Progress {
         if self.aftermath.is_some() {
             // Otherwise an exit at the first instant of this step would count for the previous one.
             self.cluster.run_for(Time::from_millis(1));
-            return Some(());
+            return Ok(());
         }
         self.take_precautions(step)?;
         self.draw_leader(step)?;
@@ -76,25 +78,25 @@ impl Operator<'_> {
             }
             Step::ReplaceController(id) => {
                 let format = preamble::later_format(self.goal, id);
-                self.operator().reformat(id, format).ok()?;
+                self.operator().reformat(id, format)?;
             }
             Step::Upgrade(_) | Step::Downgrade(_) | Step::Mistake(_) => {
                 self.reregister_brokers()?;
             }
             _ => {}
         }
-        Some(())
+        Ok(())
     }
 
     /// Lets the scripted brokers support the features of the leader's release.
-    fn reregister_brokers(&mut self) -> Option<()> {
+    fn reregister_brokers(&mut self) -> Progress {
         for registration in requests::broker_reregistrations(&self.cluster.run) {
             self.cluster.perform(registration);
         }
         self.await_responses()
     }
 
-    pub(crate) fn execute(&mut self, step: Step) -> Option<()> {
+    pub(crate) fn execute(&mut self, step: Step) -> Progress {
         let release = self.goal.release;
         match step {
             Step::Start => self.first_start(),
@@ -105,7 +107,7 @@ impl Operator<'_> {
             Step::Restart(_) => {
                 self.send_client_request();
                 let nodes = self.goal.nodes();
-                self.operator().stop_brokers_first(&nodes).ok()?;
+                self.operator().stop_brokers_first(&nodes)?;
                 self.start_all()
             }
             Step::Upgrade(update) => {
@@ -137,9 +139,8 @@ impl Operator<'_> {
     pub(crate) fn end_leader_isolation(&mut self) {
         if std::mem::take(&mut self.isolates_leaders) {
             // The director would also start the nodes that a step has stopped.
-            let mut stopped = self.cluster.ids();
-            stopped.retain(|id| !self.cluster.run.is_up(*id));
-            self.cluster.director.end_faults(&self.cluster.run);
+            let stopped = self.cluster.stopped_ids();
+            self.cluster.end_faults();
             for id in stopped {
                 self.cluster.director.disable_restart(id);
             }
@@ -148,7 +149,7 @@ impl Operator<'_> {
     }
 
     /// Checks that a step has succeeded: a write commits, and every node has the expected state and the metadata of the reference model.
-    pub(crate) fn verify(&mut self) -> Option<()> {
+    pub(crate) fn verify(&mut self) -> Progress {
         self.commit_probe()?;
         self.await_recovery(&self.goal.nodes())?;
         if !self.goal.setup.broker_ids().is_empty() {
@@ -159,21 +160,21 @@ impl Operator<'_> {
         let mut violations = self.cluster.violations().iter();
         if violations.any(|violation| violation.breach.symptom() == Symptom::UpgradedThoughRefused)
         {
-            return None;
+            return Err(PathEnded);
         }
         self.wait_for(self.goal.facts(), Purpose::Quorum)?;
-        let node = selector(*pick(&mut self.rng, &Vec::from_iter(&self.goal.voters)));
+        let node = selector(*self.rng.choose(&Vec::from_iter(&self.goal.voters)));
         self.cluster.perform(ClientAction::DescribeFeatures(node));
         self.await_responses()?;
         self.cluster.audit();
-        Some(())
+        Ok(())
     }
 
     /// Creates the metadata, snapshots and retention that the cluster has before the upgrade.
-    pub(crate) fn build_history(&mut self) -> Option<()> {
+    pub(crate) fn build_history(&mut self) -> Progress {
         let (history, nodes) = (self.goal.setup.history, self.goal.nodes());
         if history == History::None {
-            return Some(());
+            return Ok(());
         }
         self.verify()?;
         for request in requests::initial_requests(self.goal, self.path.has_jars()) {
@@ -197,7 +198,7 @@ impl Operator<'_> {
         self.cluster.run_until(TIMEOUT + TIMEOUT, |run| {
             nodes.iter().all(|id| has_history(run, *id))
         });
-        Some(())
+        Ok(())
     }
 
     fn newest_controller(&self) -> NodeId {
@@ -214,21 +215,20 @@ impl Operator<'_> {
         operator::Operator::new(self, pacing)
     }
 
-    fn wait_for(&mut self, facts: impl IntoIterator<Item = Fact>, purpose: Purpose) -> Option<()> {
+    fn wait_for(&mut self, facts: impl IntoIterator<Item = Fact>, purpose: Purpose) -> Progress {
         self.wait(&Condition::all(facts), TIMEOUT, purpose)
-            .ok()
             .map(drop)
     }
 
-    fn await_writable(&mut self) -> Option<()> {
+    fn await_writable(&mut self) -> Progress {
         self.wait_for([Fact::Writable], Purpose::Quorum)
     }
 
-    fn await_responses(&mut self) -> Option<()> {
+    fn await_responses(&mut self) -> Progress {
         self.wait_for([Fact::RequestsCompleted], Purpose::CatchUp)
     }
 
-    fn start_all(&mut self) -> Option<()> {
+    fn start_all(&mut self) -> Progress {
         let release = self.goal.release;
         self.start_shuffled(|_| release);
         self.await_recovery(&self.goal.nodes())
@@ -241,13 +241,12 @@ impl Operator<'_> {
         for (position, id) in nodes.iter().enumerate() {
             self.start_process(*id, release_of(position));
             if self.rng.chance(1, 2) {
-                self.cluster
-                    .run_for(Time::from_millis(self.rng.below(1_500)));
+                self.cluster.run_for(self.rng.millis(0..1_500));
             }
         }
     }
 
-    fn roll(&mut self, release: Release, order: RollOrder, limit: usize) -> Option<()> {
+    fn roll(&mut self, release: Release, order: RollOrder, limit: usize) -> Progress {
         let mut nodes = self.goal.nodes();
         let must_switch = |id: &NodeId| self.cluster.director.release_of(*id) != Some(release);
         if nodes.iter().any(must_switch) {
@@ -274,7 +273,7 @@ impl Operator<'_> {
     }
 
     /// Rolls in the order of a scenario's `roll`: as written, and within a role the followers, the leader and the brokers.
-    fn roll_nodes(&mut self, release: Release, list: &NodeList) -> Option<()> {
+    fn roll_nodes(&mut self, release: Release, list: &NodeList) -> Progress {
         let run = &self.cluster.run;
         let sort = |ids: &mut [NodeId]| {
             let is_controller = |id| run.has_role(id, ProcessRole::Controller);
@@ -293,23 +292,27 @@ impl Operator<'_> {
         self.roll_in_order(nodes, release)
     }
 
-    fn await_recovery(&mut self, nodes: &[NodeId]) -> Option<()> {
-        self.operator().await_recovery(nodes, None).ok().map(drop)
+    fn await_recovery(&mut self, nodes: &[NodeId]) -> Progress {
+        self.operator().await_recovery(nodes, None).map(drop)
     }
 
-    fn start(&mut self, id: NodeId) -> Option<()> {
+    fn stop(&mut self, id: NodeId) -> Progress {
+        self.operator().stop(&Nodes::single(id), None).map(drop)
+    }
+
+    fn start(&mut self, id: NodeId) -> Progress {
         let release = Some(self.goal.release);
-        self.operator().start(Nodes::single(id), release).ok()?;
+        self.operator().start(Nodes::single(id), release)?;
         self.await_recovery(&[id])
     }
 
-    fn start_and_add_voter(&mut self, id: NodeId) -> Option<()> {
+    fn start_and_add_voter(&mut self, id: NodeId) -> Progress {
         self.start(id)?;
         self.change_voters(VoterChange::Add(id))
     }
 
     /// Brings a controller with an empty disk back. A dynamic quorum knows a voter by its directory, so it must be added again.
-    fn replace(&mut self, id: NodeId) -> Option<()> {
+    fn replace(&mut self, id: NodeId) -> Progress {
         if !(self.goal.has_bootstrap_servers && self.goal.voters.contains(&id)) {
             return self.start(id);
         }
@@ -322,26 +325,26 @@ impl Operator<'_> {
         self.change_voters(VoterChange::Add(id))
     }
 
-    fn retire(&mut self, id: NodeId) -> Option<()> {
+    fn retire(&mut self, id: NodeId) -> Progress {
         self.remove_voter(id)?;
-        self.operator().stop(&Nodes::single(id), None).ok()?;
+        self.stop(id)?;
         if self.goal.has(Capability::ControllerUnregistration) {
             let request = ClientAction::UnregisterController(selector(id));
-            self.operator().request(&request).ok()?;
+            self.operator().request(&request)?;
         }
-        Some(())
+        Ok(())
     }
 
-    fn change_voters(&mut self, change: VoterChange) -> Option<()> {
+    fn change_voters(&mut self, change: VoterChange) -> Progress {
         self.send_client_request();
-        self.operator().change_voters(change).ok().map(drop)
+        self.operator().change_voters(change).map(drop)
     }
 
-    fn update(&mut self, update: FeatureLevel, change: UpgradeType, expected: &str) -> Option<()> {
+    fn update(&mut self, update: FeatureLevel, change: UpgradeType, expected: &str) -> Progress {
         let level = update.level_name();
         let is_early = change == UpgradeType::Upgrade && expected != "NONE";
         if is_early && self.holds_back(update) {
-            return Some(());
+            return Ok(());
         }
         let execution = if is_early && self.takes(Precaution::DryRunFirst) {
             Execution::ValidateOnly
@@ -354,19 +357,18 @@ impl Operator<'_> {
         self.send_client_request();
         self.await_healthy_partitions()?;
         self.operator()
-            .update_feature(&request, expected, pending_levels)
-            .ok()?;
+            .update_feature(&request, expected, pending_levels)?;
         self.send_client_request();
-        Some(())
+        Ok(())
     }
 
-    fn commit_probe(&mut self) -> Option<()> {
+    fn commit_probe(&mut self) -> Progress {
         self.await_writable()?;
         self.commit(&requests::probe_write(&self.cluster.run))
     }
 
-    fn commit(&mut self, request: &ClientAction) -> Option<()> {
-        self.operator().request(request).ok()?;
+    fn commit(&mut self, request: &ClientAction) -> Progress {
+        self.operator().request(request)?;
         self.wait_for([Fact::Response("NONE".to_owned())], Purpose::Quorum)
     }
 
@@ -377,7 +379,7 @@ impl Operator<'_> {
             && let Some(request) = requests::random_request(&self.cluster.run, &mut self.rng)
         {
             self.cluster.perform(request);
-            self.cluster.run_for(Time::from_millis(self.rng.below(50)));
+            self.cluster.run_for(self.rng.millis(0..50));
         }
     }
 }
@@ -393,7 +395,7 @@ impl Host for Operator<'_> {
         &mut self.cluster.run
     }
 
-    fn perform(&mut self, action: Action) -> Result<(), PathEnded> {
+    fn perform(&mut self, action: Action) -> Progress {
         match action {
             Action::Process(ProcessAction::Stop(nodes, _)) => {
                 self.cluster.stop(&self.cluster.run.select_all(&nodes));
@@ -434,12 +436,12 @@ impl Host for Operator<'_> {
         holds.then_some(true).ok_or(PathEnded)
     }
 
-    fn sleep(&mut self, length: Time) -> Result<(), PathEnded> {
+    fn sleep(&mut self, length: Time) -> Progress {
         self.cluster.run_for(length);
         Ok(())
     }
 
-    fn reach(&mut self, moment: Moment<'_>) -> Result<(), PathEnded> {
+    fn reach(&mut self, moment: Moment<'_>) -> Progress {
         match moment {
             Moment::BeforeRestart(_) => self.send_client_request(),
             Moment::BeforeStop(nodes) => {
@@ -462,11 +464,11 @@ impl Host for Operator<'_> {
                     self.wait(&Fact::Writable.into(), TIMEOUT, Purpose::Quorum)?;
                     self.send_client_request();
                 }
-                let downtime = Time::from_millis(self.rng.range(50, 400));
+                let downtime = self.rng.millis(50..400);
                 self.cluster.run_for(downtime);
             }
             Moment::BeforeReformat(id) => {
-                self.commit_probe().ok_or(PathEnded)?;
+                self.commit_probe()?;
                 let mut others = self.goal.nodes();
                 others.retain(|other| *other != id);
                 self.operator().await_catch_up(&others)?;

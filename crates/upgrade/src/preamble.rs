@@ -192,11 +192,10 @@ pub(crate) fn cluster(
     declarations.push(Declaration::Quorum(setup.quorum));
     let nodes = controllers.iter().chain(&brokers).copied();
     let nodes: Vec<NodeId> = nodes.sorted().dedup().collect();
-    let (start, latency) = (setup.start_time, setup.zone_latency);
     declarations.extend(environment_declarations(
         setup.environment,
-        start,
-        latency,
+        setup.start_time,
+        setup.zone_latency,
         &nodes,
     ));
     let is_ideal = setup.environment == EnvironmentKind::Ideal;
@@ -213,9 +212,7 @@ pub(crate) fn cluster(
     let declarations = declarations.into_iter().map(Command::Declaration);
     let formats = formats.into_iter().map(Command::Action);
     let mut cluster = Cluster::from_preamble(declarations.chain(formats).collect());
-    cluster
-        .director
-        .set_supervision(Supervision::RestartAfterFaults);
+    cluster.director.supervision = Supervision::RestartAfterFaults;
     for edit in edits {
         cluster.perform(edit);
     }

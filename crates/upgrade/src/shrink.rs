@@ -20,6 +20,22 @@ const OTHER_SEEDS: u64 = 8;
 /// While a path has more steps than this, further seeds are tried until the budget is spent.
 const TARGET_STEPS: usize = 5;
 
+const SETUP_SIMPLIFICATIONS: [fn(&mut Setup); 13] = [
+    |setup| setup.observers = 0,
+    |setup| setup.voters = 1,
+    |setup| setup.voters = setup.voters.min(3),
+    |setup| setup.has_clients = false,
+    |setup| setup.history = History::None,
+    |setup| setup.history = setup.history.min(History::Metadata),
+    |setup| setup.history = setup.history.min(History::Snapshots),
+    |setup| setup.has_wildcard_listener = false,
+    |setup| setup.metadata_version = Setup::new(setup.release).metadata_version,
+    |setup| setup.touches_records = false,
+    |setup| setup.has_maintenance = false,
+    |setup| setup.zone_latency = None,
+    |setup| setup.start_time = None,
+];
+
 const FORMAT_SIMPLIFICATIONS: [fn(&mut FormatOptions); 7] = [
     |format| *format = FormatOptions::default(),
     |format| format.leftover = None,
@@ -80,20 +96,9 @@ impl UpgradePath {
         if let Brokers::Separate(_) = self.setup.brokers {
             add(&|path| path.setup.brokers = Brokers::Separate(1));
         }
-        add(&|path| path.setup.observers = 0);
-        for voters in [1, 3] {
-            add(&|path| path.setup.voters = voters.min(path.setup.voters));
+        for simplify in SETUP_SIMPLIFICATIONS {
+            add(&|path| simplify(&mut path.setup));
         }
-        add(&|path| path.setup.has_clients = false);
-        for history in [History::None, History::Metadata, History::Snapshots] {
-            add(&|path| path.setup.history = history.min(path.setup.history));
-        }
-        add(&|path| path.setup.has_wildcard_listener = false);
-        add(&|path| path.setup.metadata_version = Setup::new(path.setup.release).metadata_version);
-        add(&|path| path.setup.touches_records = false);
-        add(&|path| path.setup.has_maintenance = false);
-        add(&|path| path.setup.zone_latency = None);
-        add(&|path| path.setup.start_time = None);
         if self.setup.environment != EnvironmentKind::Ideal {
             add(&|path| {
                 (path.setup.environment, path.setup.start_time) = (EnvironmentKind::Ideal, None);

@@ -56,7 +56,6 @@ struct Walks {
     /// Every [`STORED_STATE_INTERVAL`]th state.
     stored_states: Vec<State>,
     task_count: usize,
-    window_end: Time,
     causes: Causes,
 }
 
@@ -70,7 +69,7 @@ impl ExhaustiveSearch {
         files: &InputFiles,
         bounds: Bounds,
     ) -> Result<Self, StartError> {
-        let mut inputs = Inputs {
+        let inputs = Inputs {
             scenario: scenario.clone(),
             options: options.clone(),
             files: files.clone(),
@@ -88,18 +87,11 @@ impl ExhaustiveSearch {
                 paths: Paths::Replayed(Box::new(replays)),
             });
         }
-        let expectations = split_trailing_expectations(&mut inputs.scenario);
-        let warning = finished_request_warning(&inputs.scenario);
-        let mut search = Self::from_end_of(inputs, expectations, bounds)?;
-        search.warnings.extend(warning);
-        Ok(search)
+        Self::from_end_of(inputs, bounds)
     }
 
-    fn from_end_of(
-        inputs: Inputs,
-        expectations: Vec<Spanned<Condition>>,
-        bounds: Bounds,
-    ) -> Result<Self, StartError> {
+    fn from_end_of(mut inputs: Inputs, bounds: Bounds) -> Result<Self, StartError> {
+        let expectations = split_trailing_expectations(&mut inputs.scenario);
         let mut causes = Causes::default();
         let (run, mut pending_checks, mut warnings) = PendingChecks::after(
             &inputs.scenario,
@@ -113,13 +105,9 @@ impl ExhaustiveSearch {
         )
         .map_err(StartError::Scenario)?;
         let start_time = run.now();
-        let release = |machine: &world::Machine| {
-            let is_started = machine.starts() > 0;
-            let own = is_started.then(|| machine.rules().release);
-            (
-                machine.id(),
-                own.unwrap_or_else(|| run.spec().process_release(None)),
-            )
+        let release = |machine: &world::Machine| match machine.starts() {
+            0 => (machine.id(), run.spec().process_release(None)),
+            _ => (machine.id(), machine.rules().release),
         };
         let releases = run.world().machines().map(release).collect();
         let mut cluster = Cluster::from_run(run, Vec::new(), releases, Supervision::RestartKilled);
@@ -127,7 +115,7 @@ impl ExhaustiveSearch {
             pending_checks.check_never(run);
             false
         });
-        cluster.director.set_restart_delay(bounds.restart_after);
+        cluster.director.restart_delay = bounds.restart_after;
         let mut goal = Goal::of(&cluster.run);
         if inputs.accepts_bugs() {
             goal.allow_exits();
@@ -143,23 +131,24 @@ impl ExhaustiveSearch {
             budget: Budget::new(bounds, 0),
             deviations: Vec::new(),
             last_deviation: start_time,
+            window_end: start_time + bounds.window,
             recorded_until: start_time,
             accepts_bugs: inputs.accepts_bugs(),
             judged_count: 0,
             is_violated: false,
         };
+        if bounds.window == Time::ZERO && state.has_settled(&goal) {
+            return Err(StartError::Settled);
+        }
         let mut walks = Walks {
             goal,
             stored_states: Vec::new(),
             task_count: 0,
-            window_end: start_time + bounds.window,
             causes: causes.into_fault_free(),
         };
-        if bounds.window == Time::ZERO && walks.walk(&inputs, &|| false).has_settled(&state) {
-            return Err(StartError::Settled);
-        }
-        let end = walks.follow(&inputs, state)?;
+        let end = walks.follow(state)?;
         warnings.extend(walks.check_effects(&inputs, end, &expectations)?);
+        warnings.extend(finished_request_warning(&inputs.scenario));
         Ok(ExhaustiveSearch {
             reductions: Reductions::On,
             keeps_ends: false,
@@ -183,7 +172,7 @@ impl ExhaustiveSearch {
     pub fn environment(&self) -> world::Environment {
         match &self.paths {
             Paths::Walked(walks) => walks.stored_states[0].cluster.run.world().environment(),
-            Paths::Replayed(replays) => replays.environment(),
+            Paths::Replayed(replays) => replays.start.run().world().environment(),
         }
     }
 
@@ -191,7 +180,7 @@ impl ExhaustiveSearch {
     pub fn unmet_liveness_property(&self) -> Option<&'static str> {
         match &self.paths {
             Paths::Walked(_) => None,
-            Paths::Replayed(replays) => replays.unmet_liveness_property(),
+            Paths::Replayed(replays) => replays.plan.recovery.unmet_property(),
         }
     }
 
@@ -228,7 +217,12 @@ impl ExhaustiveSearch {
             reductions: self.reductions,
             keeps_ends: self.keeps_ends,
             expectations: &self.expectations,
-            ..walks.walk(&self.inputs, should_stop)
+            goal: &walks.goal,
+            inputs: &self.inputs,
+            causes: walks.causes.clone(),
+            should_stop,
+            visited: BTreeSet::new(),
+            result: SearchResult::default(),
         };
         let mut state = walks.stored_states[task / STORED_STATE_INTERVAL].clone();
         (0..task % STORED_STATE_INTERVAL).for_each(|_| step(&mut state));
@@ -243,28 +237,13 @@ impl ExhaustiveSearch {
 }
 
 impl Walks {
-    fn walk<'a>(&'a self, inputs: &'a Inputs, should_stop: &'a dyn Fn() -> bool) -> Walk<'a> {
-        Walk {
-            reductions: Reductions::On,
-            keeps_ends: false,
-            window_end: self.window_end,
-            goal: &self.goal,
-            inputs,
-            causes: self.causes.clone(),
-            expectations: &[],
-            should_stop,
-            visited: BTreeSet::new(),
-            result: SearchResult::default(),
-        }
-    }
-
     /// Follows the path without deviations, and returns its last state.
-    fn follow(&mut self, inputs: &Inputs, mut state: State) -> Result<State, StartError> {
+    fn follow(&mut self, mut state: State) -> Result<State, StartError> {
         for task in 0..MAX_TASKS {
             if task.is_multiple_of(STORED_STATE_INTERVAL) {
                 self.stored_states.push(state.clone());
             }
-            if self.walk(inputs, &|| false).is_end(&state) {
+            if state.is_end(&self.goal) {
                 self.task_count = task + 1;
                 return Ok(state);
             }
@@ -280,10 +259,9 @@ impl Walks {
         mut state: State,
         expectations: &[Spanned<Condition>],
     ) -> Result<Vec<Problem>, StartError> {
-        let end = state.cluster.run.now() + ALL_TIMEOUTS;
+        let end = state.now() + ALL_TIMEOUTS;
         state.advance(end, |_| false);
-        let length = end.since(state.recorded_until);
-        state.cluster.record(Timing::RunFor(length));
+        state.record_time_until(end);
         let (run, checks) = (&mut state.cluster.run, &mut state.pending_checks);
         let mut unfired_faults = run.unfired_faults();
         checks.close(run, expectations);
@@ -305,8 +283,7 @@ impl Walks {
 }
 
 fn start_stopped_nodes(cluster: &mut Cluster) -> Vec<NodeId> {
-    let mut stopped = cluster.ids();
-    stopped.retain(|id| !cluster.run.is_up(*id));
+    let stopped = cluster.stopped_ids();
     // Delay the start, so that the search can schedule a crash during startup.
     let at = cluster.run.now() + Time::from_millis(1);
     for id in &stopped {
@@ -317,7 +294,7 @@ fn start_stopped_nodes(cluster: &mut Cluster) -> Vec<NodeId> {
 
 fn step(state: &mut State) {
     let active_nodes = look_ahead(&state.cluster, &[], state.budget).active_nodes;
-    Walk::step(state, active_nodes);
+    state.step(active_nodes);
 }
 
 /// Splits the `expect` lines off the end of a scenario. Commands that only print may appear between them.

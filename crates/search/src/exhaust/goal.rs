@@ -65,16 +65,20 @@ impl Goal {
 
     /// The condition for a settled cluster in this state.
     pub(super) fn settled(&self, run: &Run) -> &Condition {
-        let after_exit = self.settled_after_exit.as_ref();
-        after_exit
-            .filter(|_| has_exit(run))
-            .unwrap_or(&self.settled)
+        match &self.settled_after_exit {
+            Some(condition) if has_exit(run) => condition,
+            _ => &self.settled,
+        }
+    }
+
+    pub(super) fn is_reached(&self, run: &Run) -> bool {
+        run.holds(self.settled(run))
     }
 
     /// Whether the cuts and pauses leave some voter connected to a majority. Otherwise, no implementation could elect a leader.
     pub(super) fn is_reachable(&self, run: &Run) -> bool {
         let voters: Vec<NodeId> = match run.leading_process() {
-            Some(leader) => leader.voters().voter_keys().map(|voter| voter.id).collect(),
+            Some(leader) => leader.voters().voter_ids().collect(),
             None => run.spec().controllers.clone(),
         };
         let has_majority = |id: &NodeId| {

@@ -15,9 +15,9 @@ use super::goal::probe;
 use super::inputs::Inputs;
 use super::result::PathScript;
 use super::steps::{FaultFree, Readiness, Step, Wait};
-use crate::explore::LIVENESS_BOUND;
 use crate::sweep::Recovery;
 use crate::timeouts::detection_time;
+use crate::workload::LIVENESS_BOUND;
 
 /// A deviation, and when it is injected.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,8 +56,8 @@ impl Fault {
 /// What every path does.
 #[derive(Clone, Debug)]
 pub(super) struct Plan {
-    /// The number of lines before the search.
-    pub(super) first_line: usize,
+    /// The lines before the search.
+    pub(super) earlier_lines: Vec<ScenarioLine>,
     pub(super) steps: Vec<Step>,
     /// The number of steps before the cluster settles. The others are `expect` lines that are moved after that.
     pub(super) steps_in_place: usize,
@@ -69,7 +69,6 @@ pub(super) struct Plan {
 }
 
 pub(super) struct Playthrough<'a> {
-    inputs: &'a Inputs,
     plan: &'a Plan,
     faults: &'a [Fault],
     /// The commands that the path adds, each with the index of the step that follows it.
@@ -91,9 +90,8 @@ pub(super) struct Playthrough<'a> {
 }
 
 impl<'a> Playthrough<'a> {
-    pub(super) fn new(inputs: &'a Inputs, plan: &'a Plan, faults: &'a [Fault]) -> Self {
+    pub(super) fn new(plan: &'a Plan, faults: &'a [Fault]) -> Self {
         Playthrough {
-            inputs,
             plan,
             faults,
             added: Vec::new(),
@@ -265,7 +263,7 @@ impl<'a> Playthrough<'a> {
             cluster.stop_watching(|_| true);
         }
         let start = ProcessAction::Start(Nodes::from_ids(self.started.clone()), None);
-        self.add(cluster, Command::Action(start.into()))
+        self.add(cluster, start.into())
     }
 
     /// Runs the rest of the path, after [`Self::play`].
@@ -297,7 +295,7 @@ impl<'a> Playthrough<'a> {
         }
         let (request, log_end) = probe(cluster.run());
         if let Some(request) = request {
-            self.add(cluster, Command::Action(request.into()))?;
+            self.add(cluster, request.into())?;
         }
         // If the request is refused, a no-op record serves the same purpose.
         let has_grown = Fact::Committed(Count::AtLeast(log_end + 1), None).into();
@@ -325,7 +323,7 @@ impl<'a> Playthrough<'a> {
     }
 
     pub(super) fn script(&self) -> PathScript {
-        let mut lines = self.inputs.scenario.lines[..self.plan.first_line].to_vec();
+        let mut lines = self.plan.earlier_lines.clone();
         let mut added = self.added.iter().peekable();
         for index in 0..=self.next_step {
             while let Some((_, command)) = added.next_if(|(before, _)| *before == index) {

@@ -4,7 +4,6 @@
 use determinism::{Fingerprint, Time};
 use engine::PausedRun;
 use engine::judge::{AddedFaults, Judgement, Policy, UnacknowledgedRequest};
-use engine::playback::ScenarioOutcome;
 use records::NodeId;
 use scenario::document::statements;
 use scenario::{Command, Condition, Problem, Scenario, Spanned};
@@ -23,6 +22,7 @@ use super::start::{
 };
 use super::steps::Step;
 use super::walk::Reductions;
+use crate::inputs::ScenarioInputs;
 use crate::shrink::file_loader;
 use crate::sweep::{LostRequests, Recovery};
 use crate::timeouts::ALL_TIMEOUTS;
@@ -33,8 +33,8 @@ const TICK: Time = Time::from_micros(1);
 #[derive(Clone, Debug)]
 pub(super) struct Replays {
     /// The run before the first line of the search.
-    start: PausedRun,
-    plan: Plan,
+    pub(super) start: PausedRun,
+    pub(super) plan: Plan,
     bounds: Bounds,
     fault_free: FaultFreePath,
     /// The `expect` lines that are moved to the end of every path.
@@ -67,7 +67,7 @@ impl Replays {
             .map_err(StartError::Scenario)?;
         let steps = Step::all_of(later)?;
         let mut plan = Plan {
-            first_line: before.len(),
+            earlier_lines: before.to_vec(),
             steps_in_place: steps.len(),
             steps,
             settles: true,
@@ -82,13 +82,22 @@ impl Replays {
         }
         let moved = plan.steps[plan.steps_in_place..].iter();
         let expectations = moved.filter_map(|step| expectation(&step.statement));
-        let (mut path, mut causes) = (Playthrough::new(inputs, &plan, &[]), Causes::default());
-        let (mut outcome, _) = run_path(start.clone(), inputs, &mut path, &mut |_| {});
+        let (mut path, mut causes) = (Playthrough::new(&plan, &[]), Causes::default());
+        let (end, _) = run_path(start.clone(), inputs, &mut path);
+        let mut outcome = end.finish(scenario, &inputs.options);
         let whole = path.script().scenario;
         causes.attribute(inputs, (&mut outcome.judgement, outcome.events), || {
             whole.clone()
         });
-        let replays = Replays {
+        let is_idle = recording
+            .instants
+            .iter()
+            .flat_map(|instant| instant.nodes.values())
+            .all(|node| !node.has_event && node.disk_operations == 0);
+        if is_idle && outcome.judgement.passed() {
+            return Err(StartError::Idle);
+        }
+        Ok(Replays {
             expectations: expectations.collect(),
             is_partitioned: !Goal::of(recording.end.run()).impaired.is_empty(),
             start,
@@ -102,25 +111,7 @@ impl Replays {
                 judgement: outcome.judgement,
                 causes: causes.into_fault_free(),
             },
-        };
-        let recording = &replays.fault_free.recording;
-        let mut activities = recording
-            .instants
-            .iter()
-            .flat_map(|instant| instant.nodes.values());
-        let is_idle = activities.all(|node| !node.has_event && node.disk_operations == 0);
-        if is_idle && !replays.fails_without_faults() {
-            return Err(StartError::Idle);
-        }
-        Ok(replays)
-    }
-
-    pub(super) fn unmet_liveness_property(&self) -> Option<&'static str> {
-        self.plan.recovery.unmet_property()
-    }
-
-    pub(super) fn environment(&self) -> world::Environment {
-        self.start.run().world().environment()
+        })
     }
 
     pub(super) fn fails_without_faults(&self) -> bool {
@@ -171,7 +162,7 @@ fn fit_plan(
     trailing_count: usize,
 ) -> Result<(Recording, Vec<NodeId>), StartError> {
     let record = |plan: &Plan| {
-        let mut path = Playthrough::new(inputs, plan, &[]);
+        let mut path = Playthrough::new(plan, &[]);
         let recording = Recording::of(start, inputs, &mut path);
         match path.stuck {
             Some(problem) => Err(StartError::Scenario(problem)),
@@ -210,21 +201,14 @@ fn fit_plan(
     Ok((recording, started))
 }
 
-/// Runs a whole path. Also returns its number of instants. `inspect` gets its last state.
-fn run_path(
-    start: PausedRun,
-    inputs: &Inputs,
-    path: &mut Playthrough<'_>,
-    inspect: &mut dyn FnMut(&PausedRun),
-) -> (ScenarioOutcome, u64) {
-    let (end, instant_count) = start.resume(&mut file_loader(&inputs.files), |cluster| {
+/// Runs a whole path. Returns its last state, and its number of instants.
+fn run_path(start: PausedRun, inputs: &Inputs, path: &mut Playthrough<'_>) -> (PausedRun, u64) {
+    start.resume(&mut file_loader(&inputs.files), |cluster| {
         path.play(cluster);
         let instant_count = cluster.instant_count();
         path.finish(cluster);
         instant_count
-    });
-    inspect(&end);
-    (end.finish(&inputs.scenario, &inputs.options), instant_count)
+    })
 }
 
 /// The depth-first search of one task.
@@ -243,7 +227,7 @@ struct Task<'a> {
 
 impl Task<'_> {
     fn record(&self, faults: &[Fault]) -> Recording {
-        let mut path = Playthrough::new(self.inputs, &self.replays.plan, faults);
+        let mut path = Playthrough::new(&self.replays.plan, faults);
         Recording::of(&self.replays.start, self.inputs, &mut path)
     }
 
@@ -359,13 +343,14 @@ impl Task<'_> {
         let (replays, inputs, faults) = (self.replays, self.inputs, self.faults.clone());
         let mut start = replays.start.clone();
         start.set_policy(self.policy.clone());
-        let (mut path, mut last_state) = (Playthrough::new(inputs, &replays.plan, &faults), None);
-        let (mut outcome, instant_count) = run_path(start, inputs, &mut path, &mut |end| {
-            if self.keeps_ends {
-                end.run()
-                    .fingerprint(last_state.insert(Fingerprint::default()));
-            }
+        let mut path = Playthrough::new(&replays.plan, &faults);
+        let (end, instant_count) = run_path(start, inputs, &mut path);
+        let last_state = self.keeps_ends.then(|| {
+            let mut fingerprint = Fingerprint::default();
+            end.run().fingerprint(&mut fingerprint);
+            fingerprint.value()
         });
+        let mut outcome = end.finish(&inputs.scenario, &inputs.options);
         let judgement = &mut outcome.judgement;
         let scenario = || path.script().scenario;
         self.causes
@@ -376,9 +361,10 @@ impl Task<'_> {
         let can_cost = |request: &UnacknowledgedRequest| {
             !request.is_pending && !request.span.is_empty() && Some(request.at) <= recovered_at
         };
-        let fault_free = (&replays.fault_free.scenario, &replays.fault_free.judgement);
-        let settings = (&inputs.options, &inputs.files);
-        let lost = LostRequests::excuse(judgement, can_cost, fault_free, settings);
+        let fault_free = &replays.fault_free;
+        let without_faults =
+            ScenarioInputs::new(&fault_free.scenario, &inputs.options, &inputs.files);
+        let lost = LostRequests::excuse(judgement, can_cost, without_faults, &fault_free.judgement);
         // A signal interrupts the path and its reruns, which then mean nothing.
         if self.must_stop() {
             return;
@@ -387,7 +373,7 @@ impl Task<'_> {
         let end = PathEnd::of(judgement, state, &replays.expectations);
         let result = &mut self.result;
         result.states += instant_count.max(1);
-        result.ends.extend(last_state.map(Fingerprint::value));
+        result.ends.extend(last_state);
         if judgement.passed() {
             result
                 .unacknowledged

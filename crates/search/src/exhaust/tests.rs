@@ -1,3 +1,4 @@
+use determinism::Time;
 use engine::playback::{Options, StopRule};
 use itertools::Itertools;
 use scenario::parse;
@@ -20,7 +21,7 @@ fn bounds(crashes: u32, drops: u32) -> Bounds {
     }
 }
 
-fn drops_within(drops: u32, window: determinism::Time) -> Bounds {
+fn drops_within(drops: u32, window: Time) -> Bounds {
     Bounds {
         window,
         ..bounds(0, drops)
@@ -65,7 +66,7 @@ fn assert_a_power_loss_replays(text: &str) {
 
 #[test]
 fn an_unhealed_scenario_fault_is_a_counterexample_without_deviations() {
-    let window = determinism::Time::from_millis(2);
+    let window = Time::from_millis(2);
     for (fault, invariant) in [
         ("drop fetch-response 1 to 3", "LIVE-3"),
         ("isolate 1\ndrop vote-request", "LIVE-1"),
@@ -84,7 +85,7 @@ fn a_stalled_node_in_an_idle_cluster_is_a_counterexample() {
         let text = format!(
             "environment ideal\ncontrollers 1 2 3\n{setting}\nformat all\nstart all\nrun until quiet within 20s\n{fault}\n"
         );
-        let window = determinism::Time::from_millis(600);
+        let window = Time::from_millis(600);
         let search = search(&text, drops_within(drops, window));
         let example = counterexample(&search, drops);
         example.map(|example| example.violation.id)
@@ -127,7 +128,7 @@ fn a_request_that_finishes_before_the_faults_is_a_warning() {
         let text = format!(
             "version 5\nenvironment ideal\n{ONE_NODE}start 1\nrun until stable\n{prefix}alter-config cluster set log.retention.ms 9\nexpect active\n"
         );
-        let bounds = drops_within(1, determinism::Time::from_millis(10));
+        let bounds = drops_within(1, Time::from_millis(10));
         search(&text, bounds).warnings.len()
     };
     assert_eq!([warnings("admin "), warnings("")], [1, 0]);

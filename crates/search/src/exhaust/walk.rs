@@ -17,9 +17,8 @@ use super::deviation::{Deviation, look_ahead, next_instant};
 use super::goal::{Goal, probe};
 use super::inputs::{Causes, Inputs};
 use super::result::{PathEnd, SearchResult};
-use crate::explore::LIVENESS_BOUND;
 use crate::timeouts::{ALL_TIMEOUTS, detection_time};
-use crate::workload::Cluster;
+use crate::workload::{Cluster, LIVENESS_BOUND};
 
 /// Whether the search prunes equivalent paths, by sleep sets and state fingerprints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,6 +39,8 @@ pub(super) struct State {
     pub(super) last_active_nodes: Vec<NodeId>,
     pub(super) deviations: Vec<Command>,
     pub(super) last_deviation: Time,
+    /// The path goes on at least until this time.
+    pub(super) window_end: Time,
     /// The time up to which the recorded script covers the run. Initially, the end of the input scenario.
     pub(super) recorded_until: Time,
     /// Whether a violation may turn out to be an accepted known bug. Only a violation of liveness then ends the path.
@@ -58,6 +59,74 @@ impl State {
             until(run)
         });
         self.judge_new_violations();
+    }
+
+    /// Runs the next instant. `active_nodes` are the nodes that write or send in it.
+    pub(super) fn step(&mut self, active_nodes: Vec<NodeId>) {
+        self.advance(next_instant(&self.cluster).unwrap_or(self.now()), |_| false);
+        self.last_active_nodes = active_nodes;
+    }
+
+    pub(super) fn now(&self) -> Time {
+        self.cluster.run.now()
+    }
+
+    /// Whether the path ends here. It ends at a violation, the deadline, a stop, or once the cluster has settled.
+    pub(super) fn is_end(&self, goal: &Goal) -> bool {
+        let now = self.now();
+        let is_overdue = next_instant(&self.cluster).is_none_or(|next| next > self.deadline());
+        self.is_violated
+            || is_overdue
+            || self.cluster.run.is_stopped()
+            || (now >= self.window_end && now > self.last_deviation && self.has_settled(goal))
+    }
+
+    pub(super) fn has_settled(&self, goal: &Goal) -> bool {
+        goal.is_reached(&self.cluster.run)
+    }
+
+    fn deadline(&self) -> Time {
+        self.last_deviation.max(self.window_end) + LIVENESS_BOUND + self.cluster.run.long_start()
+    }
+
+    /// Waits until the cluster has settled again, and returns the deadline for that.
+    fn settle(&mut self, goal: &Goal) -> Time {
+        let deadline = self.now() + LIVENESS_BOUND + self.cluster.run.long_start();
+        self.advance(deadline, |run| goal.is_reached(run));
+        // A scenario cannot stop within an instant.
+        self.advance(self.now(), |_| false);
+        deadline
+    }
+
+    /// Records the time that has passed in the script.
+    pub(super) fn record_time_until(&mut self, end: Time) {
+        let start = std::mem::replace(&mut self.recorded_until, end);
+        self.cluster.record(Timing::RunFor(end.since(start)));
+    }
+
+    /// Asserts that the cluster has settled by `deadline`, and records the elapsed time in the script.
+    fn require_settled(&mut self, goal: &Goal, deadline: Time) {
+        if !self.is_violated && !self.has_settled(goal) {
+            self.advance(deadline, |_| false);
+        }
+        self.record_time_until(self.now());
+        self.require(Fact::Ready.into(), "LIVE-1");
+        self.require(goal.settled(&self.cluster.run).clone(), "LIVE-3");
+    }
+
+    /// Requires that every node commits one more record.
+    fn require_progress(&mut self, goal: &Goal) {
+        let (request, log_end) = probe(&self.cluster.run);
+        if let Some(request) = request {
+            self.cluster.act(request);
+            self.cluster.advance(self.now(), |_| false);
+        }
+        let log_has_grown = Fact::LogEnd(Count::AtLeast(log_end + 1), None).into();
+        // If the request is refused, a no-op record serves the same purpose.
+        self.advance(self.now() + LIVENESS_BOUND, |run| run.holds(&log_has_grown));
+        let deadline = self.settle(goal);
+        self.require_settled(goal, deadline);
+        self.require(log_has_grown, "LIVE-1");
     }
 
     fn judge_new_violations(&mut self) {
@@ -85,7 +154,7 @@ impl State {
         causes: &mut Causes,
         judgement: &mut Judgement,
     ) {
-        let scenario = || inputs.scenario_with(self.cluster.clone().into_script().0);
+        let scenario = || inputs.scenario_with(self.cluster.director.script.clone());
         let events = self.cluster.run.world().events();
         causes.attribute(inputs, (judgement, events), scenario);
     }
@@ -94,7 +163,6 @@ impl State {
 pub(super) struct Walk<'a> {
     pub(super) reductions: Reductions,
     pub(super) keeps_ends: bool,
-    pub(super) window_end: Time,
     pub(super) goal: &'a Goal,
     pub(super) inputs: &'a Inputs,
     pub(super) causes: Causes,
@@ -112,38 +180,11 @@ fn fingerprint(cluster: &Cluster) -> Fingerprint {
 }
 
 impl Walk<'_> {
-    /// Whether a path ends in this state. It ends at a violation, the deadline, a stop, or once the cluster has settled.
-    pub(super) fn is_end(&self, state: &State) -> bool {
-        let now = state.cluster.run.now();
-        let is_overdue =
-            next_instant(&state.cluster).is_none_or(|next| next > self.deadline(state));
-        state.is_violated
-            || is_overdue
-            || state.cluster.run.is_stopped()
-            || (now >= self.window_end && now > state.last_deviation && self.has_settled(state))
-    }
-
-    pub(super) fn has_settled(&self, state: &State) -> bool {
-        let run = &state.cluster.run;
-        run.holds(self.goal.settled(run))
-    }
-
-    fn deadline(&self, state: &State) -> Time {
-        state.last_deviation.max(self.window_end) + LIVENESS_BOUND + state.cluster.run.long_start()
-    }
-
-    /// Runs the next instant. `active_nodes` are the nodes that write or send in it.
-    pub(super) fn step(state: &mut State, active_nodes: Vec<NodeId>) {
-        let next = next_instant(&state.cluster).unwrap_or(state.cluster.run.now());
-        state.advance(next, |_| false);
-        state.last_active_nodes = active_nodes;
-    }
-
     /// Searches the paths from `state` that spend the whole budget. Paths with fewer deviations are searched at a smaller depth.
     pub(super) fn explore_from(&mut self, mut state: State, mut sleep_set: Vec<Deviation>) {
         // Paths that differ in a crash often converge after disk recovery, so the states around a restart are compared.
         let mut may_converge = false;
-        while !self.is_end(&state) {
+        while !state.is_end(self.goal) {
             self.result.states += 1;
             if self.result.states.is_multiple_of(64) && (self.should_stop)()
                 || self.result.is_incomplete
@@ -152,7 +193,7 @@ impl Walk<'_> {
                 return;
             }
             if state.budget.total == 0 {
-                Self::step(&mut state, Vec::new());
+                state.step(Vec::new());
                 continue;
             }
             if may_converge && self.check_and_mark_visited(&state) {
@@ -161,8 +202,8 @@ impl Walk<'_> {
             }
             let active_nodes = self.branch(&state, &std::mem::take(&mut sleep_set));
             let starts = total_starts(&state.cluster);
-            let follows_deviation = state.cluster.run.now() == state.last_deviation;
-            Self::step(&mut state, active_nodes);
+            let follows_deviation = state.now() == state.last_deviation;
+            state.step(active_nodes);
             may_converge = follows_deviation || starts != total_starts(&state.cluster);
         }
         self.finish(state);
@@ -180,7 +221,7 @@ impl Walk<'_> {
                 continue;
             }
             let mut next = state.clone();
-            let now = next.cluster.run.now();
+            let now = next.now();
             next.cluster.act(deviation.action.clone());
             next.advance(now, |_| false);
             (next.budget, next.last_deviation) =
@@ -208,15 +249,6 @@ impl Walk<'_> {
         !self.visited.insert(fingerprint.value())
     }
 
-    /// Waits until the cluster has settled again, and returns the deadline for that.
-    fn settle(&self, state: &mut State) -> Time {
-        let deadline = state.cluster.run.now() + LIVENESS_BOUND + state.cluster.run.long_start();
-        state.advance(deadline, |run| run.holds(self.goal.settled(run)));
-        // A scenario cannot stop within an instant.
-        state.advance(state.cluster.run.now(), |_| false);
-        deadline
-    }
-
     /// Adds a finished path to the results. If it has no violation, only its first `script_length` commands are kept.
     fn record_path(&mut self, state: &State, judgement: &Judgement, script_length: usize) {
         let cluster = &state.cluster;
@@ -239,7 +271,7 @@ impl Walk<'_> {
             self.result.failed_unacknowledged.add_path(&lost, &[]);
         }
         let describe = || {
-            let (mut commands, _) = cluster.clone().into_script();
+            let mut commands = cluster.director.script.clone();
             commands.truncate(length);
             (state.deviations.clone(), commands, None)
         };
@@ -248,60 +280,31 @@ impl Walk<'_> {
             .add_path((judgement, result), (end, hash), describe);
     }
 
-    /// Asserts that the cluster has settled by `deadline`, and records the elapsed time in the script.
-    fn require_settled(&self, state: &mut State, deadline: Time) {
-        if !state.is_violated && !self.has_settled(state) {
-            state.advance(deadline, |_| false);
-        }
-        let now = state.cluster.run.now();
-        let length = now.since(std::mem::replace(&mut state.recorded_until, now));
-        state.cluster.record(Timing::RunFor(length));
-        state.require(Fact::Ready.into(), "LIVE-1");
-        state.require(self.goal.settled(&state.cluster.run).clone(), "LIVE-3");
-    }
-
-    /// Requires that every node commits one more record.
-    fn require_progress(&self, state: &mut State) {
-        let (request, log_end) = probe(&state.cluster.run);
-        if let Some(request) = request {
-            state.cluster.act(request);
-            state.cluster.advance(state.cluster.run.now(), |_| false);
-        }
-        let log_has_grown = Fact::LogEnd(Count::AtLeast(log_end + 1), None).into();
-        // If the request is refused, a no-op record serves the same purpose.
-        state.advance(state.cluster.run.now() + LIVENESS_BOUND, |run| {
-            run.holds(&log_has_grown)
-        });
-        let deadline = self.settle(state);
-        self.require_settled(state, deadline);
-        state.require(log_has_grown, "LIVE-1");
-    }
-
     pub(super) fn finish(&mut self, mut state: State) {
         if (self.should_stop)() {
             self.result.is_incomplete = true;
             return;
         }
-        let mut deadline = self.deadline(&state);
-        if state.deviations.is_empty() && !state.is_violated && self.has_settled(&state) {
+        let mut deadline = state.deadline();
+        if state.deviations.is_empty() && !state.is_violated && state.has_settled(self.goal) {
             // A fault that the scenario injected may still be active, and may not have caused a timeout yet.
-            state.advance(state.cluster.run.now() + ALL_TIMEOUTS, |_| false);
-            deadline = self.settle(&mut state);
+            state.advance(state.now() + ALL_TIMEOUTS, |_| false);
+            deadline = state.settle(self.goal);
         }
         let brokers = self.goal.reachable_brokers(&state.cluster.run);
         let unfenced = (!brokers.is_empty())
             .then(|| Condition::from(Fact::Unfenced(Nodes::from_ids(brokers))));
         if let Some(unfenced) = &unfenced
             && !state.is_violated
-            && self.has_settled(&state)
+            && state.has_settled(self.goal)
         {
             // A broker that has stopped its heartbeats stays unfenced until its session expires.
-            let expired = state.cluster.run.now() + detection_time(&state.cluster.run);
+            let expired = state.now() + detection_time(&state.cluster.run);
             state.advance(expired, |_| false);
             state.advance(expired + LIVENESS_BOUND, |run| run.holds(unfenced));
-            deadline = self.settle(&mut state);
+            deadline = state.settle(self.goal);
         }
-        self.require_settled(&mut state, deadline);
+        state.require_settled(self.goal, deadline);
         if let Some(unfenced) = unfenced {
             state.require(unfenced, "LIVE-2");
         }
@@ -312,7 +315,7 @@ impl Walk<'_> {
         let script_length = state.cluster.director.script.len();
         // A path that has not used up its budget was checked at a smaller depth.
         if state.budget.total == 0 && !state.is_violated {
-            self.require_progress(&mut state);
+            state.require_progress(self.goal);
         }
         if self.keeps_ends {
             self.result.ends.insert(fingerprint(&state.cluster).value());
@@ -327,7 +330,7 @@ impl Walk<'_> {
             let hash = state.cluster.run.hash();
             (
                 hash,
-                (state.deviations, state.cluster.into_script().0, None),
+                (state.deviations, state.cluster.director.script, None),
             )
         });
     }

@@ -7,16 +7,16 @@ use itertools::{Itertools, iproduct};
 use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::METADATA_VERSION;
-use releases::{Release, Rules};
+use releases::Release;
 use scenario::action::{ClientAction, NodeSelector, Nodes, ProcessAction};
 use scenario::condition::{Count, Fact, PartitionState, Polarity};
 use scenario::{Condition, Spanned};
 
 use super::fault_weights::FaultMix;
-use super::liveness::{self, CLUSTER_RECOVERS, PROMPTNESS};
+use super::liveness::PROMPTNESS;
 use super::outcome::SeedOutcome;
 use crate::workload::{
-    Cluster, ClusterShape, FaultTiming, file_on, has_segment_key, parse_action, pick,
+    CLUSTER_RECOVERS, Cluster, ClusterShape, Draw, FaultTiming, crash, file_on, has_segment_key,
     upgrade_request,
 };
 
@@ -44,26 +44,21 @@ const TOPIC_CONFIGS: [(&str, &str); 2] = [
 ];
 
 /// Starts a cluster, runs faults, topic changes and upgrades for a while, and then checks that it recovers.
-pub(super) fn run_seed(
-    seed: u64,
-    mut shape: ClusterShape,
-    rules: &[Rules],
-    is_combined: bool,
-) -> SeedOutcome {
-    let mut rng = Rng::from_seed(seed).fork("brokers");
-    let releases: Vec<Release> = rules.iter().map(|rules| rules.release).collect();
+pub(super) fn run_seed(mut shape: ClusterShape, is_combined: bool) -> SeedOutcome {
+    let mut rng = shape.rng("brokers");
+    let releases = shape.explored_releases();
     let (min, max) = if is_combined { (0, 2) } else { (2, 5) };
     let count = rng.range(min, max);
-    let brokers: Vec<Release> = (0..count).map(|_| pick(&mut rng, &releases)).collect();
+    let brokers = (0..count).map(|_| rng.choose(&releases)).collect();
     // A replica exits if a fetch exceeds its segment size, so use small segments only if one config key sets them on all releases.
-    if rules.iter().map(has_segment_key).all_equal() {
-        shape = shape.with_random_snapshots(rules);
+    if shape.rules.iter().map(has_segment_key).all_equal() {
+        shape = shape.with_random_snapshots();
     }
     let shape = shape
-        .with_brokers(&brokers, is_combined)
+        .with_brokers(brokers, is_combined)
         .with_settings(&SETTINGS);
     let mut cluster = shape.cluster();
-    cluster.start_all(|| Time::from_millis(rng.below(3_000)));
+    cluster.start_staggered(|| rng.millis(0..3_000));
     let is_controller = |id: &NodeId| cluster.run.has_role(*id, ProcessRole::Controller);
     let (voters, broker_only): (Vec<_>, Vec<_>) =
         cluster.ids().into_iter().partition(is_controller);
@@ -79,20 +74,20 @@ pub(super) fn run_seed(
             rng.range(1, 4)
         );
         for request in ["create-topic t0 partitions 3", &min_isr] {
-            cluster.act(parse_action(request));
+            cluster.command(request);
             cluster.run_for(Time::from_secs(1));
         }
-        let end = cluster.run.now() + Time::from_millis(rng.range(10_000, 30_000));
+        let end = cluster.run.now() + rng.millis(10_000..30_000);
         cluster.director.begin_faults(cluster.run.now(), faults);
         while cluster.run.now() < end {
             random_change(&mut cluster, &mut rng, &releases);
-            cluster.run_for(Time::from_millis(rng.range(50, 2_000)));
+            cluster.run_for(rng.millis(50..2_000));
         }
-        let recovered_in = liveness::check_recovery(&mut cluster)? + await_brokers(&mut cluster)?;
+        let recovered_in = cluster.check_recovery()? + await_brokers(&mut cluster)?;
         check_sessions(&mut cluster, &mut rng);
         Some(recovered_in)
     });
-    liveness::finish_run(cluster, seed, description, recovered_in)
+    cluster.finish_run(shape.seed, description, recovered_in)
 }
 
 fn all_unfenced() -> Fact {
@@ -142,7 +137,7 @@ fn check_no_fencing(cluster: &mut Cluster) {
 }
 
 fn check_session_expiry(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
-    cluster.act(ProcessAction::Crash(Nodes::single(id)));
+    cluster.act(crash(id));
     let fenced = Fact::Fenced(Nodes::single(id));
     cluster.wait(fenced, SESSION_TIMEOUT + HEARTBEAT, Some(BROKER_LIVENESS))
 }
@@ -179,7 +174,7 @@ fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
 
 fn random_change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
     let topic = Spanned::unspanned(format!("t{}", rng.below(TOPIC_COUNT)));
-    let release = pick(rng, releases);
+    let release = rng.choose(releases);
     match rng.below(10) {
         0..5 => cluster.act(ClientAction::CreateTopic {
             name: topic,
@@ -187,7 +182,7 @@ fn random_change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
         }),
         5 => cluster.act(ClientAction::DeleteTopic(topic)),
         6..8 => {
-            let (key, value) = pick(rng, &TOPIC_CONFIGS);
+            let (key, value) = rng.choose(&TOPIC_CONFIGS);
             let (key, value) = (key.into(), value.into());
             cluster.act(ClientAction::SetTopicConfig { topic, key, value });
         }
@@ -197,7 +192,7 @@ fn random_change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
         }
         // Upgrades to the newest release, so that no node is ever downgraded.
         _ => {
-            let id = pick(rng, &cluster.ids());
+            let id = rng.choose(&cluster.ids());
             let newest = releases.iter().copied().fold(release, Release::max);
             cluster.director.set_next_release(id, newest);
         }
@@ -214,12 +209,12 @@ mod tests {
 
     /// The first invariant that `check` reports after these commands, in a cluster with one broker. `B` stands for its id.
     fn first_violation(commands: &str, check: fn(&mut Cluster)) -> Option<&'static str> {
-        let shape = ClusterShape::plain(1, QuorumKind::Static, 1, &Release::V4_4_0.rules());
+        let shape = ClusterShape::plain(1, QuorumKind::Static, 1);
         let shape = shape
-            .with_brokers(&[Release::V4_4_0], false)
+            .with_brokers(vec![Release::V4_4_0], false)
             .with_settings(&SETTINGS);
         let mut cluster = shape.cluster();
-        cluster.start_all(|| Time::ZERO);
+        cluster.start_all();
         await_brokers(&mut cluster).unwrap();
         cluster.director.disable_restart(BROKER);
         for line in commands.replace('B', &BROKER.to_string()).lines() {

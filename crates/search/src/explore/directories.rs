@@ -9,7 +9,7 @@ use releases::Release;
 use releases::storage::BootstrapFile;
 use scenario::action::{DiskAction, Format, Nodes, QuorumKind, ReformatPolicy};
 
-use crate::workload::{Cluster, ClusterShape, parse_action};
+use crate::workload::{Cluster, ClusterShape};
 
 const VERSIONS: [&str; 5] = ["3.7-IV4", "3.9-IV0", "4.0-IV3", "4.1-IV1", "4.3-IV0"];
 
@@ -23,11 +23,11 @@ struct Directory {
 }
 
 /// Reformats every node, and returns a description of the directory states.
-pub(super) fn prepare(cluster: &mut Cluster, shape: &ClusterShape, seed: u64) -> String {
-    let mut rng = Rng::from_seed(seed).fork("directories");
+pub(super) fn prepare(cluster: &mut Cluster, shape: &ClusterShape) -> String {
+    let mut rng = shape.rng("directories");
     let (states_differ, options_differ) = (rng.chance(1, 2), rng.chance(1, 2));
     let first = random_directory(shape, &mut rng);
-    let mut descriptions = shape.releases().map(|(id, _)| {
+    let mut descriptions = shape.ids().into_iter().map(|id| {
         let mut directory = random_directory(shape, &mut rng);
         if !states_differ {
             directory.state = first.state;
@@ -50,7 +50,7 @@ pub(super) fn prepare(cluster: &mut Cluster, shape: &ClusterShape, seed: u64) ->
 
 fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
     let is_dynamic = shape.quorum == QuorumKind::Dynamic;
-    let newest = shape.releases().map(|(_, release)| release).max();
+    let newest = shape.releases().max();
     let new_tool = newest
         .filter(|release| {
             release.base() >= Release::V4_4_0
@@ -59,13 +59,9 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
         .unwrap_or(Release::V4_4_0);
     // A dynamic quorum needs at least 3.9-IV0, so it skips the first version.
     let mut versions = VERSIONS[is_dynamic.into()..].to_vec();
-    versions.retain(|name| {
-        shape
-            .releases()
-            .all(|(_, release)| is_stable_in(release, name))
-    });
+    versions.retain(|name| shape.releases().all(|release| is_stable_in(release, name)));
     // A release before 3.9 cannot start from a zero checkpoint, nor from the feature levels that newer tools write.
-    let oldest = shape.releases().map(|(_, release)| release.base()).min();
+    let oldest = shape.releases().map(Release::base).min();
     let old_tool = oldest.filter(|oldest| *oldest < Release::V3_9_0);
     let formats = [old_tool.unwrap_or(Release::V4_3_1), new_tool].map(|tool| Format {
         metadata_version: rng
@@ -102,26 +98,25 @@ fn set_up_directory(cluster: &mut Cluster, id: NodeId, Directory { state, format
         format.nodes = Nodes::single(id);
         cluster.act(DiskAction::Format(format));
     };
-    let edit = |cluster: &mut Cluster, text: String| cluster.act(parse_action(&text));
     let legacy = format!("{id}:bootstrap.checkpoint");
     let has_legacy = matches!(state, 1 | 2 | 4);
     if has_legacy {
         format(cluster, 0);
-        edit(cluster, format!("copy {legacy} as legacy-{id}"));
+        cluster.command(&format!("copy {legacy} as legacy-{id}"));
     }
     format(cluster, 1);
     let zero = format!("{id}:{ZERO_CHECKPOINT_PATH}");
     match state {
-        0 | 1 => edit(cluster, format!("remove {zero}")),
-        2 => edit(cluster, format!("truncate {zero} to control batches")),
+        0 | 1 => cluster.command(&format!("remove {zero}")),
+        2 => cluster.command(&format!("truncate {zero} to control batches")),
         _ => {}
     }
     if has_legacy {
-        edit(cluster, format!("put legacy-{id} at {legacy}"));
+        cluster.command(&format!("put legacy-{id} at {legacy}"));
     }
     // Back up and restore the disk, so that the invariants expect the bootstrap records of the edited files, not of the last format.
-    edit(cluster, format!("back-up {id} as disk-{id}"));
-    edit(cluster, format!("restore disk-{id} to {id}"));
+    cluster.command(&format!("back-up {id} as disk-{id}"));
+    cluster.command(&format!("restore disk-{id} to {id}"));
 }
 
 #[cfg(test)]
@@ -137,9 +132,9 @@ mod tests {
     fn seeds_cover_all_five_states_and_mixed_clusters() {
         let (mut states, mut mixed_clusters) = (BTreeSet::new(), 0);
         for seed in 0..20 {
-            let shape = ClusterShape::plain(seed, QuorumKind::Static, 3, &Release::V4_4_0.rules());
+            let shape = ClusterShape::plain(seed, QuorumKind::Static, 3);
             let mut cluster = shape.cluster();
-            prepare(&mut cluster, &shape, seed);
+            prepare(&mut cluster, &shape);
             let state = |machine: &world::Machine| {
                 let path = format!("/data/{ZERO_CHECKPOINT_PATH}");
                 let has_zero = machine.disk().has_entry(&path);

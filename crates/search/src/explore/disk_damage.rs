@@ -6,9 +6,8 @@ use scenario::Action;
 use scenario::action::{DiskAction, Nodes, ProcessAction};
 use scenario::condition::Fact;
 
-use super::liveness::CLUSTER_RECOVERS;
 use super::situation_runner::{await_log_past, new_disk};
-use crate::workload::{Cluster, file_on, parse_action, pick};
+use crate::workload::{CLUSTER_RECOVERS, Cluster, Draw, file_on, parse_action};
 
 /// The smallest quorum in which one voter can lose acknowledged data.
 const MIN_VOTERS: usize = 3;
@@ -72,8 +71,8 @@ impl PlannedDamage {
         if !rng.chance(percentage, 100) || voters.len() < MIN_VOTERS {
             return None;
         }
-        let (kind, description) = pick(&mut rng, &DAMAGE_KINDS);
-        let victim = pick(&mut rng, voters);
+        let (kind, description) = rng.choose(&DAMAGE_KINDS);
+        let victim = rng.choose(voters);
         Some(PlannedDamage {
             kind,
             description,
@@ -97,18 +96,18 @@ impl PlannedDamage {
             DiskDamage::Lost => cluster.act(new_disk(cluster, victim, None)),
             DiskDamage::StaleBackup => cluster.act(restore(victim)),
             DiskDamage::Swapped => {
-                let other = pick(&mut self.rng, &cluster.others(victim));
-                let swap = || parse_action(&format!("swap {victim} {other}"));
+                let other = self.rng.choose(&cluster.others(victim));
+                let swap = format!("swap {victim} {other}");
                 cluster.crash_without_restart(other);
-                cluster.act(swap());
+                cluster.command(&swap);
                 run_temporarily(cluster, &[victim, other], WRONG_DISK_TIME);
-                cluster.act(swap());
-                cluster.allow_restart(other, Time::from_millis(self.rng.range(0, 3_000)));
+                cluster.command(&swap);
+                cluster.allow_restart(other, self.rng.millis(0..3_000));
             }
             DiskDamage::Cloned => {
-                let other = pick(&mut self.rng, &cluster.others(victim));
+                let other = self.rng.choose(&cluster.others(victim));
                 cluster.act(back_up(victim));
-                cluster.act(parse_action(&format!("clone {other} to {victim}")));
+                cluster.command(&format!("clone {other} to {victim}"));
                 run_temporarily(cluster, &[victim], WRONG_DISK_TIME);
                 cluster.act(restore(victim));
             }
@@ -121,7 +120,7 @@ impl PlannedDamage {
             DiskDamage::FlippedBit => {
                 let bit = FIRST_CHECKSUMMED_BIT + self.rng.below(300);
                 let line = format!("flip {victim} at read of *.log bit {bit}");
-                cluster.act(parse_action(&line));
+                cluster.command(&line);
             }
             DiskDamage::MissingFile => {
                 cluster.run_for(Time::ZERO);
@@ -138,7 +137,7 @@ impl PlannedDamage {
                 }
             }
         }
-        cluster.allow_restart(victim, Time::from_millis(self.rng.range(200, 5_000)));
+        cluster.allow_restart(victim, self.rng.millis(200..5_000));
         await_log_past(cluster, victim, committed)
     }
 }
@@ -159,7 +158,7 @@ pub(super) fn run_temporarily(cluster: &mut Cluster, ids: &[NodeId], length: Tim
     }
     cluster.run_for(length);
     for id in ids {
-        if cluster.machine(*id).process().is_some() {
+        if cluster.run.is_up(*id) {
             cluster.crash_without_restart(*id);
         }
     }

@@ -14,10 +14,10 @@ use super::recipe::{Recipe, RecipeError};
 use super::selection::Selection;
 use super::situation::Situation;
 use super::{
-    admin, brokers, directories, idle_leaders, interrupted_bootstrap, large_log, limits, liveness,
+    admin, brokers, directories, idle_leaders, interrupted_bootstrap, large_log, limits,
     membership, metadata, setup, step_run, storage, troubled_start, voters,
 };
-use crate::workload::{ClusterShape, FaultTiming, SMALL_SNAPSHOTS, has_only_static_voters, pick};
+use crate::workload::{ClusterShape, Draw, FaultTiming, SMALL_SNAPSHOTS, has_only_static_voters};
 
 /// The maximum time between the first and the last process start.
 const START_SPREAD_MS: u64 = 3_000;
@@ -130,7 +130,7 @@ impl Exploration {
             RunSource::Profile(profile) => self.run_profile(seed, *profile),
             RunSource::Recipe(recipe) => {
                 let shape = self.shape_with_quorum(seed, &recipe.voters, recipe.quorum);
-                recipe.run_seed(seed, shape, &self.rules)
+                recipe.run_seed(shape)
             }
         };
         let declared = outcome.script.iter().filter_map(|command| match command {
@@ -151,43 +151,43 @@ impl Exploration {
             Profile::Admin | Profile::Bootstrap | Profile::Metadata | Profile::Voters
                 if is_drawn("step run", 3) =>
             {
-                step_run::run_seed(seed, shape(&[1, 3, 3, 3, 3, 4, 5]), rules)
+                step_run::run_seed(shape(&[1, 3, 3, 3, 3, 4, 5]))
             }
             Profile::Storage if has_majority_without_leader && is_drawn("idle leaders", 4) => {
-                idle_leaders::run_seed(seed, shape(&[3]))
+                idle_leaders::run_seed(shape(&[3]))
             }
             Profile::Limits
                 if has_majority_without_leader
                     && !has_only_static_voters(rules)
                     && is_drawn("large log", 24) =>
             {
-                large_log::run_seed(seed, shape(&[3]), &rules[0])
+                large_log::run_seed(shape(&[3]))
             }
             Profile::Directories | Profile::Setup
                 if rules.iter().all(interrupted_bootstrap::can_recover)
                     && is_drawn("interrupted bootstrap", 4) =>
             {
-                interrupted_bootstrap::run_seed(seed, shape(&[1, 3, 3]))
+                interrupted_bootstrap::run_seed(shape(&[1, 3, 3]))
             }
             Profile::Bootstrap | Profile::Directories | Profile::Setup
                 if is_drawn("troubled start", 3) =>
             {
-                let shape = shape(&[1, 2, 3, 3, 3, 3, 5]).with_random_chunk_sizes(rules);
-                troubled_start::run_seed(seed, &shape)
+                let shape = shape(&[1, 2, 3, 3, 3, 3, 5]).with_random_chunk_sizes();
+                troubled_start::run_seed(&shape)
             }
             Profile::Bootstrap | Profile::Directories => self.run_first_start(seed, profile),
             Profile::Quorum => self.run_quorum(seed),
-            Profile::Membership => membership::run_seed(seed, shape(&[3, 4, 5]), rules),
-            Profile::Brokers => brokers::run_seed(seed, shape(&[1, 3, 3]), rules, false),
-            Profile::Combined => brokers::run_seed(seed, shape(&[1, 3, 3]), rules, true),
-            Profile::Setup => setup::run_seed(seed, shape(&[1, 1, 2, 2, 3]), &self.bugs),
-            Profile::Admin => admin::run_seed(seed, shape(&[1, 3, 3, 3, 4]), rules),
-            Profile::Metadata => metadata::run_seed(seed, shape(&[1, 1, 1, 3]), rules),
-            Profile::Limits => limits::run_seed(seed, shape(&[1, 1, 3, 3, 5]), rules),
-            Profile::Storage => storage::run_seed(seed, shape(&[1, 3, 3]), rules),
+            Profile::Membership => membership::run_seed(shape(&[3, 4, 5])),
+            Profile::Brokers => brokers::run_seed(shape(&[1, 3, 3]), false),
+            Profile::Combined => brokers::run_seed(shape(&[1, 3, 3]), true),
+            Profile::Setup => setup::run_seed(shape(&[1, 1, 2, 2, 3])),
+            Profile::Admin => admin::run_seed(shape(&[1, 3, 3, 3, 4])),
+            Profile::Metadata => metadata::run_seed(shape(&[1, 1, 1, 3])),
+            Profile::Limits => limits::run_seed(shape(&[1, 1, 3, 3, 5])),
+            Profile::Storage => storage::run_seed(shape(&[1, 3, 3])),
             Profile::Voters => {
                 let shape = self.shape_with_quorum(seed, &[3, 3, 4], Some(QuorumKind::Dynamic));
-                voters::run_seed(seed, shape, rules)
+                voters::run_seed(shape)
             }
         }
     }
@@ -230,36 +230,33 @@ impl Exploration {
     /// Staggers the starts, injects faults from the beginning, and then checks recovery.
     fn run_first_start(&self, seed: u64, profile: Profile) -> SeedOutcome {
         let mut shape = self.shape(seed, &[1, 2, 3, 3, 3, 4, 5]);
-        if profile == Profile::Directories && Rng::from_seed(seed).fork("checkpoints").chance(1, 3)
-        {
+        if profile == Profile::Directories && shape.rng("checkpoints").chance(1, 3) {
             shape = shape.with_settings(&SMALL_SNAPSHOTS);
         }
-        let shape = shape.with_random_chunk_sizes(&self.rules);
+        let shape = shape.with_random_chunk_sizes();
         let mut cluster = shape.cluster();
         let directory_states = (profile == Profile::Directories)
-            .then(|| format!("; {}", directories::prepare(&mut cluster, &shape, seed)));
+            .then(|| format!("; {}", directories::prepare(&mut cluster, &shape)));
         let mut start_rng = cluster.rng("pauses between starts");
-        cluster.start_all(|| Time::from_millis(start_rng.below(START_SPREAD_MS)));
+        cluster.start_staggered(|| start_rng.millis(0..START_SPREAD_MS));
         let faults =
             FaultMix::FirstStart.draw(&cluster, cluster.ids(), FaultTiming::AfterElections);
         let description = format!("{shape}{}; {faults}", directory_states.unwrap_or_default());
-        let mut rng = cluster.rng("length of the faults");
-        let length = Time::from_millis(rng.range(2_000, 20_000));
-        cluster.director.begin_faults(cluster.run.now(), faults);
-        cluster.run_for(length);
-        let recovered_in = liveness::check_recovery(&mut cluster);
-        liveness::finish_run(cluster, seed, description, recovered_in)
+        let length = cluster.rng("length of the faults").millis(2_000..20_000);
+        cluster.run_with_faults(faults, length);
+        let recovered_in = cluster.check_recovery();
+        cluster.finish_run(seed, description, recovered_in)
     }
 
     /// Brings a working quorum into a scripted [`Situation`], injects random faults, and then checks recovery.
     fn run_quorum(&self, seed: u64) -> SeedOutcome {
         let mut rng = Rng::from_seed(seed).fork("situation");
-        let situation = pick(&mut rng, &self.selection.eligible_situations());
+        let situation = rng.choose(&self.selection.eligible_situations());
         let shape = self.shape(seed, situation.default_sizes());
         let shape = shape
-            .with_random_snapshots(&self.rules)
+            .with_random_snapshots()
             .with_random_idle_interval()
-            .with_random_chunk_sizes(&self.rules);
+            .with_random_chunk_sizes();
         let mut cluster = shape.cluster();
         let mut recovered_in = situation.run(&mut cluster);
         let mut faults = FaultMix::Quorum.draw(&cluster, cluster.ids(), FaultTiming::Random);
@@ -268,10 +265,9 @@ impl Exploration {
         }
         let description = format!("{shape}; {}; {faults}", situation.description());
         if recovered_in.is_some() {
-            cluster.director.begin_faults(cluster.run.now(), faults);
-            cluster.run_for(RANDOM_FAULT_DURATION);
-            recovered_in = liveness::check_recovery(&mut cluster);
+            cluster.run_with_faults(faults, RANDOM_FAULT_DURATION);
+            recovered_in = cluster.check_recovery();
         }
-        liveness::finish_run(cluster, seed, description, recovered_in)
+        cluster.finish_run(seed, description, recovered_in)
     }
 }

@@ -5,7 +5,7 @@ use records::NodeId;
 
 use crate::workload::{Cluster, Fault, FaultTiming, Faults};
 
-/// The columns of [`WEIGHTS`].
+/// The faults of a profile. Each mix adds 1 to the [`WEIGHTS`] of the kinds that it favours.
 #[derive(Clone, Copy)]
 pub(super) enum FaultMix {
     /// For `bootstrap` and `directories`. A first start does little but write files and elect a leader, so disk faults are more frequent.
@@ -16,35 +16,43 @@ pub(super) enum FaultMix {
     Brokers,
 }
 
-const WEIGHTS: [(Fault, [u32; 3]); 22] = [
-    (Fault::Kill, [4, 4, 4]),
-    (Fault::Crash, [4, 4, 4]),
-    (Fault::PowerLoss, [4, 4, 4]),
-    (Fault::Stop, [4, 4, 4]),
-    (Fault::Cut, [4, 4, 4]),
-    (Fault::Partition, [4, 4, 4]),
-    (Fault::Pause, [4, 4, 4]),
-    (Fault::Drop, [4, 4, 4]),
-    (Fault::SlowLink, [4, 4, 4]),
-    (Fault::PacketLoss, [2, 2, 2]),
-    (Fault::DiskError, [2, 1, 1]),
-    (Fault::BrokenConnections, [1, 1, 2]),
-    (Fault::ReadError, [1, 1, 1]),
-    (Fault::ClockSkew, [1, 1, 1]),
-    (Fault::LowBandwidth, [1, 1, 1]),
-    (Fault::TargetedMessages, [1, 2, 1]),
-    (Fault::OvertakenRequests, [1, 2, 1]),
-    (Fault::DnsError, [1, 1, 1]),
-    (Fault::EarlyStop, [1, 1, 1]),
-    (Fault::FullDisk, [1, 1, 1]),
-    (Fault::SlowDisk, [2, 1, 1]),
-    (Fault::ThreadPause, [3, 3, 4]),
+const WEIGHTS: [(Fault, u32); 22] = [
+    (Fault::Kill, 4),
+    (Fault::Crash, 4),
+    (Fault::PowerLoss, 4),
+    (Fault::Stop, 4),
+    (Fault::Cut, 4),
+    (Fault::Partition, 4),
+    (Fault::Pause, 4),
+    (Fault::Drop, 4),
+    (Fault::SlowLink, 4),
+    (Fault::PacketLoss, 2),
+    (Fault::DiskError, 1),
+    (Fault::BrokenConnections, 1),
+    (Fault::ReadError, 1),
+    (Fault::ClockSkew, 1),
+    (Fault::LowBandwidth, 1),
+    (Fault::TargetedMessages, 1),
+    (Fault::OvertakenRequests, 1),
+    (Fault::DnsError, 1),
+    (Fault::EarlyStop, 1),
+    (Fault::FullDisk, 1),
+    (Fault::SlowDisk, 1),
+    (Fault::ThreadPause, 3),
 ];
 
 impl FaultMix {
+    fn favours(self, kind: Fault) -> bool {
+        match self {
+            Self::FirstStart => matches!(kind, Fault::DiskError | Fault::SlowDisk),
+            Self::Quorum => matches!(kind, Fault::TargetedMessages | Fault::OvertakenRequests),
+            Self::Brokers => matches!(kind, Fault::BrokenConnections | Fault::ThreadPause),
+        }
+    }
+
     /// The faults of one run, on the nodes `ids`.
     pub(super) fn draw(self, cluster: &Cluster, ids: Vec<NodeId>, timing: FaultTiming) -> Faults {
-        let weights = WEIGHTS.map(|(kind, weights)| (kind, weights[self as usize]));
+        let weights = WEIGHTS.map(|(kind, weight)| (kind, weight + u32::from(self.favours(kind))));
         Faults::random(cluster.rng("faults"), ids, &weights, timing)
     }
 }

@@ -1,6 +1,6 @@
 //! Runs the storage tool with the mistakes that operators make. TOOL-2 checks each result.
 
-use crate::workload::{Cluster, parse_action, pick, set_config};
+use crate::workload::{Cluster, Draw, set_config};
 use determinism::{Rng, Time};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::action::{DiskAction, Format, FormatVoters, Nodes, ReformatPolicy, VoterListFlaw};
@@ -30,12 +30,13 @@ const SCRAM_ARGUMENTS: [&str; 16] = [
 
 fn on_one_node(cluster: &Cluster, format: &Format, rng: &mut Rng) -> Format {
     Format {
-        nodes: Nodes::single(pick(rng, &cluster.ids())),
+        nodes: Nodes::single(rng.choose(&cluster.ids())),
         ..format.clone()
     }
 }
 
-fn run_tool(cluster: &mut Cluster, format: Format) {
+/// Runs the tool, so that the disks can be read afterwards.
+pub(super) fn run_tool(cluster: &mut Cluster, format: Format) {
     cluster.act(DiskAction::Format(format));
     cluster.run_for(Time::ZERO);
 }
@@ -49,14 +50,14 @@ pub(super) fn try_wrong_options(
     for _ in 0..rng.below(12) {
         let mut format = on_one_node(cluster, correct, rng);
         match rng.below(5) {
-            0 => format.scram.push((*rng.pick(&SCRAM_ARGUMENTS)?).to_owned()),
+            0 => format.scram.push(rng.choose(&SCRAM_ARGUMENTS).to_owned()),
             1 => {
-                let flaw = pick(rng, VoterListFlaw::VARIANTS);
+                let flaw = rng.choose(VoterListFlaw::VARIANTS);
                 format.voters = Some(FormatVoters::FlawedControllers(flaw));
             }
             2 => {
                 let table = correct.release?.features();
-                let version = *rng.pick(&[table.minimum_bootstrap, table.latest_testing])?;
+                let version = rng.choose(&[table.minimum_bootstrap, table.latest_testing]);
                 format.metadata_version = Some(table.metadata_version(version)?.name.to_owned());
                 if rng.chance(1, 3) {
                     let level = (METADATA_VERSION.to_owned(), version.0);
@@ -67,11 +68,11 @@ pub(super) fn try_wrong_options(
             3 if rng.chance(1, 3) => format.features.push(("unknown-feature".to_owned(), 1)),
             _ => {
                 use FormatVoters::{NoInitialControllers, Standalone};
-                let level = pick(rng, &[0, 0, 1, 1, 2]);
+                let level = rng.choose(&[0, 0, 1, 1, 2]);
                 format.features.push((KRAFT_VERSION.to_owned(), level));
                 if rng.chance(1, 2) {
                     format.voters =
-                        pick(rng, &[None, Some(Standalone), Some(NoInitialControllers)]);
+                        rng.choose(&[None, Some(Standalone), Some(NoInitialControllers)]);
                 }
             }
         }
@@ -86,7 +87,7 @@ pub(super) fn try_wrong_options(
 /// Damages the version number in a `meta.properties`, in some seeds adds a log directory, and runs the tool on that disk.
 fn try_unreadable_directory(cluster: &mut Cluster, correct: &Format, rng: &mut Rng) -> Option<()> {
     const KEY: &[u8] = b"version=";
-    let id = *rng.pick(&cluster.ids())?;
+    let id = rng.choose(&cluster.ids());
     let mut format = correct.clone();
     format.nodes = Nodes::single(id);
     run_tool(cluster, format.clone());
@@ -95,7 +96,7 @@ fn try_unreadable_directory(cluster: &mut Cluster, correct: &Format, rng: &mut R
     let file = machine.disk().peek(&path)?;
     let byte = file.windows(KEY.len()).position(|window| window == KEY)? + KEY.len();
     let corruption = format!("corrupt {id}:meta.properties at byte {byte}");
-    cluster.act(parse_action(&corruption));
+    cluster.command(&corruption);
     if rng.chance(1, 2) {
         let directories = &cluster.machine(id).config().server().log_dirs;
         let directories = format!("{},/added", directories.join(","));

@@ -3,7 +3,7 @@
 //! Kafka splits that transaction only if it is very large, and `small appends` needs the model. So the run cuts the batch that holds
 //! it, which leaves the log that an interruption between two batches would.
 
-use crate::workload::{Cluster, ClusterShape, LIVENESS_BOUND, file_on};
+use crate::workload::{CLUSTER_RECOVERS, Cluster, ClusterShape, Draw, LIVENESS_BOUND, file_on};
 use determinism::{Rng, Time};
 use raft_log::batch::read_batches;
 use raft_log::legacy;
@@ -15,7 +15,6 @@ use scenario::action::{DiskAction, TruncateTo};
 use scenario::condition::Fact;
 use world::Machine;
 
-use super::liveness::{self, CLUSTER_RECOVERS};
 use super::outcome::SeedOutcome;
 
 const FIRST_SEGMENT: &str = "00000000000000000000.log";
@@ -40,18 +39,18 @@ pub(super) fn can_recover(rules: &Rules) -> bool {
     !KnownBug::KAFKA_20839.is_in(rules.release)
 }
 
-pub(super) fn run_seed(seed: u64, shape: ClusterShape) -> SeedOutcome {
-    let mut rng = Rng::from_seed(seed).fork("bootstrap cuts");
-    let releases: Vec<_> = shape.releases().collect();
+pub(super) fn run_seed(shape: ClusterShape) -> SeedOutcome {
+    let mut rng = shape.rng("bootstrap cuts");
+    let releases = shape.all_nodes();
     // The tool of a build could format at a level that the model lacks.
-    let oldest = releases.iter().map(|(_, release)| model_of(*release)).min();
+    let oldest = shape.releases().map(model_of).min();
     let shape = shape.formatted_by(oldest.expect("a cluster has nodes"), None);
     let mut cluster = shape.cluster();
     let legacy_files = count_legacy_files(&cluster);
     for (id, release) in &releases {
         cluster.director.set_next_release(*id, model_of(*release));
     }
-    cluster.start_all(|| Time::ZERO);
+    cluster.start_all();
     let mut recovered_in = cluster.await_controller();
     for (id, release) in releases {
         cluster.director.set_next_release(id, release);
@@ -61,7 +60,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape) -> SeedOutcome {
             recovered_in.and_then(|_| interrupt_and_recover(&mut cluster, &mut rng, legacy_files));
     }
     let description = format!("{shape}; logs end inside the bootstrap transaction");
-    liveness::finish_run(cluster, seed, description, recovered_in)
+    cluster.finish_run(shape.seed, description, recovered_in)
 }
 
 fn model_of(release: Release) -> Release {
@@ -102,7 +101,7 @@ fn interrupt_and_recover(
     if !cluster.violations().is_empty() {
         return None;
     }
-    liveness::check_recovery(cluster)
+    cluster.check_recovery()
 }
 
 /// Leaves a part of the last transaction to the first of `ids`, and nothing of it to the others.
@@ -156,11 +155,11 @@ fn last_transaction(cluster: &Cluster, id: NodeId) -> Option<Transaction> {
 fn restart(cluster: &mut Cluster, ids: &[NodeId], rng: &mut Rng) {
     let (majority, others) = ids.split_at(ids.len() / 2 + 1);
     for id in majority {
-        cluster.allow_restart(*id, Time::from_millis(rng.range(10, 100)));
+        cluster.allow_restart(*id, rng.millis(10..100));
     }
     cluster.try_wait(Fact::Leader(None), LIVENESS_BOUND);
     for id in others {
-        cluster.allow_restart(*id, Time::from_millis(rng.below(500)));
+        cluster.allow_restart(*id, rng.millis(0..500));
     }
     cluster.run_for(ACTIVATION_TIME);
 }

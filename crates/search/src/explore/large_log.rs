@@ -1,11 +1,9 @@
 //! A run in which a node restarts with more log than one read of Kafka holds, while the leader cannot commit.
 
-use crate::workload::{Cluster, ClusterShape, parse_action};
+use crate::workload::{Cluster, ClusterShape, Draw, crash, parse_action};
 use determinism::{Rng, Time};
-use releases::Rules;
-use scenario::action::{NetworkAction, Nodes, ProcessAction};
+use scenario::action::{NetworkAction, Nodes};
 
-use super::liveness::{self, send_and_wait};
 use super::outcome::SeedOutcome;
 
 /// Each change of a list writes its whole value, so short commands fill the log.
@@ -13,16 +11,16 @@ const LIST_CONFIG: &str = "ssl.cipher.suites";
 const VALUE_BYTES: usize = 30_000;
 
 /// `shape` needs three voters or more, and releases that support observers.
-pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &Rules) -> SeedOutcome {
-    let mut rng = Rng::from_seed(seed).fork("large log");
-    let shape = shape.with_observer(rules.clone());
+pub(super) fn run_seed(mut shape: ClusterShape) -> SeedOutcome {
+    let mut rng = shape.rng("large log");
+    shape.nodes.push(shape.rules[0].clone());
     let mut cluster = shape.forked_cluster();
-    cluster.start_all(|| Time::ZERO);
+    cluster.start_all();
     let recovered_in = fill_log(&mut cluster, &mut rng)
         .and_then(|()| restart_observer(&mut cluster, &mut rng))
-        .and_then(|()| liveness::check_recovery(&mut cluster));
+        .and_then(|()| cluster.check_recovery());
     let description = format!("{shape}; a restart with a large log");
-    liveness::finish_run(cluster, seed, description, recovered_in)
+    cluster.finish_run(shape.seed, description, recovered_in)
 }
 
 /// Commits 8 to 10 MB.
@@ -32,26 +30,25 @@ fn fill_log(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
         let line = format!("alter-config cluster {operation} {LIST_CONFIG} {value}");
         parse_action(&line)
     };
-    send_and_wait(cluster, change("set", &"a".repeat(VALUE_BYTES)))?;
+    cluster.send_and_wait(change("set", &"a".repeat(VALUE_BYTES)))?;
     for operation in ["append", "subtract"].repeat(rng.range(135, 165) as usize) {
-        send_and_wait(cluster, change(operation, "b"))?;
+        cluster.send_and_wait(change(operation, "b"))?;
     }
-    liveness::await_catch_up(cluster).map(drop)
+    cluster.await_catch_up().map(drop)
 }
 
 /// The observer fetches records that are never committed, because only it reaches the leader.
 fn restart_observer(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     let (leader, observer) = (cluster.run.leader()?, *cluster.ids().last()?);
-    let mut others = cluster.others(leader);
-    others.retain(|id| *id != observer);
+    let others = cluster.ids_where(|machine| ![leader, observer].contains(&machine.id()));
     cluster.crash_without_restart(observer);
     let sides = vec![Nodes::from_ids([leader, observer]), Nodes::from_ids(others)];
     cluster.inject(NetworkAction::Split(sides));
     let write = "set-quota producer_byte_rate 1 for user alice";
-    cluster.act(parse_action(write));
-    cluster.allow_restart(observer, Time::from_millis(rng.below(500)));
+    cluster.command(write);
+    cluster.allow_restart(observer, rng.millis(0..500));
     cluster.run_for(Time::from_secs(2));
-    cluster.act(ProcessAction::Crash(Nodes::single(leader)));
+    cluster.act(crash(leader));
     cluster.run_for(Time::from_secs(4));
     Some(())
 }

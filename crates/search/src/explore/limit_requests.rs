@@ -4,7 +4,7 @@
 use determinism::Rng;
 use scenario::Action;
 
-use crate::workload::{parse_action, pick};
+use crate::workload::{Draw, parse_action};
 
 /// Each group creates, changes, deletes and recreates one kind of entity. There are few names, so that the requests interact.
 pub(super) const LIFE_CYCLES: &[&[&str]] = &[
@@ -235,7 +235,7 @@ fn expand_repetition(choice: &str) -> String {
 pub(super) fn expand_template(template: &str, rng: &mut Rng) -> Action {
     let parts = template.split(['{', '}']).map(|part| {
         let choices: Vec<&str> = part.split('|').collect();
-        expand_repetition(pick(rng, &choices))
+        expand_repetition(rng.choose(&choices))
     });
     parse_action(&parts.collect::<String>())
 }

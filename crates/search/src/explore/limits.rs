@@ -3,34 +3,32 @@
 
 use determinism::{Rng, Time};
 use invariants::Symptom;
-use releases::Rules;
 use scenario::action::{ClientAction, NetworkAction, Nodes, ProcessAction};
 
 use super::limit_requests::{
     BOUNDARY_REQUESTS, DISRUPTIONS, GUARD_REQUESTS, LIFE_CYCLES, SEQUENCES, expand_template,
 };
-use super::liveness::{self, send_and_wait};
 use super::metadata::{CLEANING_INTERVAL, finish_checked_requests, register_brokers};
 use super::outcome::SeedOutcome;
-use crate::workload::{Cluster, ClusterShape, SCRIPTED_BROKERS, pick};
+use crate::workload::{Cluster, ClusterShape, Draw, SCRIPTED_BROKERS, crash, isolate, stop};
 
 /// The duration of a fault, which exceeds the fetch timeout.
 const FAULT_DURATION: Time = Time::from_secs(4);
 
-pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
-    let mut rng = Rng::from_seed(seed).fork("limits");
+pub(super) fn run_seed(mut shape: ClusterShape) -> SeedOutcome {
+    let mut rng = shape.rng("limits");
     let has_short_logs = rng.chance(1, 4);
     // A batch of 10,000 records does not fit into a small segment.
-    let disruption = pick(&mut rng, DISRUPTIONS);
+    let disruption = rng.choose(DISRUPTIONS);
     let disruption = (!has_short_logs && rng.chance(1, 6)).then_some(disruption);
     if has_short_logs {
-        shape = shape.with_short_logs(rules);
+        shape = shape.with_short_logs();
     } else if rng.chance(1, 3) {
         shape = shape.with_settings(&[("metadata.log.max.record.bytes.between.snapshots", "4000")]);
     }
     if rng.chance(1, 4) {
         shape.is_pedantic = true;
-        shape = shape.with_observers(1, rules);
+        shape = shape.with_observers(1);
     }
     // A real controller would fence the scripted brokers, which send no periodic heartbeats, between two requests.
     let shape = shape.with_settings(&[("broker.session.timeout.ms", "600000")]);
@@ -42,7 +40,7 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
     let mut sequences = SEQUENCES.to_vec();
     sequences.retain(|_| rng.chance(1, 2));
     let mut cluster = shape.forked_cluster();
-    cluster.start_all(|| Time::ZERO);
+    cluster.start_all();
     let mut workload = Workload {
         cluster: &mut cluster,
         rng,
@@ -51,7 +49,7 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
         has_short_logs,
     };
     let result = workload.run(disruption);
-    finish_checked_requests(cluster, seed, &shape, result)
+    finish_checked_requests(cluster, &shape, result)
 }
 
 /// Sends requests and injects faults. Its methods return `None` after a failure that ends the run.
@@ -80,9 +78,10 @@ impl Workload<'_> {
             if violations.any(|violation| violation.breach.symptom() == Symptom::ImageDiffers) {
                 return None;
             }
-            liveness::await_catch_up(self.cluster)?;
+            self.cluster.await_catch_up()?;
             for broker in SCRIPTED_BROKERS {
-                send_and_wait(self.cluster, ClientAction::BrokerHeartbeat(broker))?;
+                self.cluster
+                    .send_and_wait(ClientAction::BrokerHeartbeat(broker))?;
             }
         }
         self.cluster.audit();
@@ -90,7 +89,8 @@ impl Workload<'_> {
     }
 
     fn send(&mut self, template: &str) -> Option<()> {
-        send_and_wait(self.cluster, expand_template(template, &mut self.rng))?;
+        self.cluster
+            .send_and_wait(expand_template(template, &mut self.rng))?;
         self.cluster.await_controller().map(drop)
     }
 
@@ -106,7 +106,7 @@ impl Workload<'_> {
             self.send_all(sequence)?;
         }
         for _ in 0..self.rng.range(5, 30) {
-            let template = *self.rng.pick(&self.templates)?;
+            let template = self.rng.choose(&self.templates);
             self.send(template)?;
         }
         Some(())
@@ -117,20 +117,19 @@ impl Workload<'_> {
         let leader = self.cluster.run.leader()?;
         let others = self.cluster.others(leader);
         let follower = self.rng.pick(&others).filter(|_| others.len() > 1).copied();
-        let leader = Nodes::single(leader);
         self.cluster.director.count_fault();
-        match (self.rng.below(5), follower.map(Nodes::single)) {
+        match (self.rng.below(5), follower) {
             (0, Some(follower)) => {
-                self.cluster.act(NetworkAction::Isolate(follower));
+                self.cluster.act(isolate(follower));
                 self.send_requests()?;
                 if self.has_short_logs {
                     self.cluster.run_for(CLEANING_INTERVAL);
                 }
             }
-            (1, Some(follower)) => self.cluster.act(ProcessAction::Crash(follower)),
-            (2, Some(_)) => self.cluster.act(NetworkAction::Isolate(leader)),
+            (1, Some(follower)) => self.cluster.act(crash(follower)),
+            (2, Some(_)) => self.cluster.act(isolate(leader)),
             (3, _) => self.cluster.act(ProcessAction::Crash(Nodes::all())),
-            _ => self.cluster.act(ProcessAction::Stop(leader, None)),
+            _ => self.cluster.act(stop(leader)),
         }
         self.cluster.run_for(FAULT_DURATION);
         self.cluster.act(NetworkAction::Heal);

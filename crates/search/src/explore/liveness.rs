@@ -7,14 +7,12 @@ use invariants::Skip;
 use records::NodeId;
 use records::metadata::MetadataRecord;
 use releases::raft::HighWatermarkPropagation;
-use scenario::action::{NodeSelector, Nodes, ProcessAction};
+use scenario::action::{NodeSelector, Nodes};
 use scenario::condition::{Count, Fact};
 use scenario::{Condition, Spanned};
 
 use super::outcome::SeedOutcome;
-pub(super) use crate::workload::CLUSTER_RECOVERS;
-pub use crate::workload::LIVENESS_BOUND;
-use crate::workload::{Cluster, leader_voters, supports};
+use crate::workload::{CLUSTER_RECOVERS, Cluster, LIVENESS_BOUND, Quorum, stop, supports};
 
 pub(super) const ALL_CATCH_UP: &str = "LIVE-3";
 pub(super) const PROMPTNESS: &str = "LIVE-4";
@@ -27,31 +25,68 @@ const ADMIN_TIMEOUT: Time = Time::from_secs(30);
 /// The leader holds a fetch for this long if it has no new records.
 const MAX_FETCH_WAIT: Time = Time::from_millis(500);
 
-pub(super) fn check_recovery(cluster: &mut Cluster) -> Option<Time> {
-    heal_and_recover(cluster, Some(CLUSTER_RECOVERS))
-}
+impl Cluster {
+    pub(super) fn check_recovery(&mut self) -> Option<Time> {
+        self.heal_and_recover(Some(CLUSTER_RECOVERS))
+    }
 
-/// Ends all faults, and returns the time until the cluster has recovered. A timeout returns `None` and violates `invariant`, if given.
-pub(super) fn heal_and_recover(cluster: &mut Cluster, invariant: Option<&str>) -> Option<Time> {
-    cluster.director.end_faults(&cluster.run);
-    let start = cluster.run.now();
-    cluster.wait(Fact::Ready, LIVENESS_BOUND, invariant)?;
-    let has_grown = Fact::Committed(greater_than(cluster.run.high_watermark()), None);
-    cluster.wait(has_grown, LIVENESS_BOUND, invariant)?;
-    Some(cluster.run.now().since(start))
-}
+    /// Ends all faults, and returns the time until the cluster has recovered. A timeout returns `None` and violates `invariant`, if given.
+    pub(super) fn heal_and_recover(&mut self, invariant: Option<&str>) -> Option<Time> {
+        self.end_faults();
+        let start = self.run.now();
+        self.wait(Fact::Ready, LIVENESS_BOUND, invariant)?;
+        self.wait(
+            Fact::Committed(self.next_commit(), None),
+            LIVENESS_BOUND,
+            invariant,
+        )?;
+        Some(self.run.now().since(start))
+    }
 
-pub(super) fn send_and_wait(
-    cluster: &mut Cluster,
-    request: impl Into<scenario::Action>,
-) -> Option<Time> {
-    cluster.act(request);
-    cluster.run_for(Time::ZERO);
-    cluster.eventually(Fact::RequestsCompleted, ALL_CATCH_UP)
-}
+    pub(super) fn send_and_wait(&mut self, request: impl Into<scenario::Action>) -> Option<Time> {
+        self.act(request);
+        self.run_for(Time::ZERO);
+        self.eventually(Fact::RequestsCompleted, ALL_CATCH_UP)
+    }
 
-pub(super) fn greater_than(offset: i64) -> Count {
-    Count::AtLeast(offset + 1)
+    /// Matches the offsets above the current high watermark.
+    pub(super) fn next_commit(&self) -> Count {
+        Count::AtLeast(self.run.high_watermark() + 1)
+    }
+
+    /// Waits until every node has all records that are committed now.
+    pub(super) fn await_catch_up(&mut self) -> Option<Time> {
+        let mut ids = Vec::new();
+        for id in self.ids() {
+            if is_too_old(self, id) {
+                self.skip_nodes(Skip::UnsupportedLevel, [id]);
+            } else if !can_find_leader(self, id) {
+                self.skip_nodes(Skip::StrandedNode, [id]);
+            } else {
+                ids.push(id);
+            }
+        }
+        let mut facts = have_caught_up(nodes_or_all(ids, &self.run), &self.run);
+        facts.push(Fact::RequestsCompleted);
+        self.wait(
+            Condition::all(facts),
+            catch_up_bound(self),
+            Some(ALL_CATCH_UP),
+        )
+    }
+
+    /// Waits until every node catches up, and returns the outcome.
+    pub(super) fn finish_run(
+        mut self,
+        seed: u64,
+        description: String,
+        recovered_in: Option<Time>,
+    ) -> SeedOutcome {
+        if recovered_in.is_some() {
+            self.await_catch_up();
+        }
+        SeedOutcome::of(self, seed, description, recovered_in)
+    }
 }
 
 /// The time limit for catching up: three rounds of timeouts, because a node may fail to find the leader in the first two,
@@ -99,8 +134,8 @@ fn can_find_leader(cluster: &Cluster, id: NodeId) -> bool {
     };
     leader.log_kraft_version() == 0
         || voters
-            .voter_keys()
-            .any(|voter| voter.id == id || is_known(voter.id))
+            .voter_ids()
+            .any(|voter| voter == id || is_known(voter))
 }
 
 /// Whether the node's release lacks a committed feature level. That happens if a rollback races with a feature upgrade.
@@ -140,37 +175,6 @@ pub(crate) fn have_caught_up(nodes: Nodes, run: &Run) -> Vec<Fact> {
     facts
 }
 
-/// Waits until every node has all records that are committed now.
-pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
-    let mut ids = Vec::new();
-    for id in cluster.ids() {
-        if is_too_old(cluster, id) {
-            cluster.skip_nodes(Skip::UnsupportedLevel, [id]);
-        } else if !can_find_leader(cluster, id) {
-            cluster.skip_nodes(Skip::StrandedNode, [id]);
-        } else {
-            ids.push(id);
-        }
-    }
-    let mut facts = have_caught_up(nodes_or_all(ids, &cluster.run), &cluster.run);
-    facts.push(Fact::RequestsCompleted);
-    let caught_up = Condition::all(facts);
-    cluster.wait(caught_up, catch_up_bound(cluster), Some(ALL_CATCH_UP))
-}
-
-/// Waits until every node catches up, and returns the outcome.
-pub(super) fn finish_run(
-    mut cluster: Cluster,
-    seed: u64,
-    description: String,
-    recovered_in: Option<Time>,
-) -> SeedOutcome {
-    if recovered_in.is_some() {
-        await_catch_up(&mut cluster);
-    }
-    SeedOutcome::of(cluster, seed, description, recovered_in)
-}
-
 /// Lets fetches that were lost before the faults ended time out. Returns the leader if its followers have caught up with it.
 fn settled_leader(cluster: &mut Cluster) -> Option<NodeId> {
     cluster.run_for(Time::from_secs(5));
@@ -199,8 +203,8 @@ pub(super) fn check_prompt_commit(cluster: &mut Cluster) -> Option<Time> {
 /// Checks that a leader that shuts down is replaced before the fetch timeout of any follower can expire.
 pub(super) fn check_prompt_handover(cluster: &mut Cluster) -> Option<Time> {
     let leader = settled_leader(cluster)?;
-    let voters = leader_voters(&cluster.run)?.0;
-    if voters.len() < 3 || voters.iter().all(|voter| voter.id != leader) {
+    let voters = Quorum::of(&cluster.run)?.voters;
+    if voters.len() < 3 || !voters.contains(&leader) {
         cluster.skip_nodes(Skip::Handover, [leader]);
         return Some(Time::ZERO);
     }
@@ -208,7 +212,7 @@ pub(super) fn check_prompt_handover(cluster: &mut Cluster) -> Option<Time> {
     let fetch_timeout = Time::from_millis(quorum.fetch_timeout_ms.unsigned_abs().into());
     let others = Nodes::from_ids(cluster.others(leader));
     let has_new_leader = Fact::MovedOn(others, cluster.run.high_watermark());
-    cluster.act(ProcessAction::Stop(Nodes::single(leader), None));
+    cluster.act(stop(leader));
     let timeout = fetch_timeout.since(MAX_FETCH_WAIT);
     cluster.wait(has_new_leader, timeout, Some(PROMPTNESS))
 }
@@ -219,17 +223,17 @@ mod tests {
     use scenario::action::QuorumKind;
 
     use super::*;
-    use crate::workload::{ClusterShape, parse_action};
+    use crate::workload::ClusterShape;
 
     #[test]
     fn a_node_without_a_process_is_stranded_if_its_bootstrap_servers_are_gone() {
         for (servers, is_stranded) in [("node-1:9093", false), ("node-7:9093", true)] {
-            let rules = Release::V4_4_0.rules();
-            let shape = ClusterShape::plain(1, QuorumKind::Dynamic, 1, &rules).with_observer(rules);
+            let mut shape = ClusterShape::plain(1, QuorumKind::Dynamic, 1);
+            shape.nodes.push(Release::V4_4_0.rules());
             let mut cluster = shape.cluster();
             let key = "controller.quorum.bootstrap.servers";
             cluster.declare(crate::workload::set_config(Some(NodeId(2)), key, servers));
-            cluster.act(parse_action("start 1"));
+            cluster.command("start 1");
             assert!(cluster.try_wait(Fact::Ready, Time::from_secs(5)));
             assert!(cluster.machine(NodeId(2)).last_process().is_none());
             assert_eq!(can_find_leader(&cluster, NodeId(2)), !is_stranded);
@@ -242,10 +246,10 @@ mod tests {
             ("heal", None),
             ("drop end-quorum-epoch-request", Some(PROMPTNESS)),
         ] {
-            let shape = ClusterShape::plain(1, QuorumKind::Static, 3, &Release::V4_4_0.rules());
+            let shape = ClusterShape::plain(1, QuorumKind::Static, 3);
             let mut cluster = shape.cluster();
-            cluster.start_all(|| Time::ZERO);
-            cluster.act(parse_action(fault));
+            cluster.start_all();
+            cluster.command(fault);
             check_prompt_handover(&mut cluster);
             let violation = cluster.violations().first();
             assert_eq!(violation.map(|violation| violation.id), expected);

@@ -1,24 +1,22 @@
 //! What the profile `setup` does to a cluster after an unusual format: it changes what the format has created, and restarts the nodes the way
 //! a container's start script does. No later activation or run of the tool may bring the original back.
 
-use crate::workload::{Cluster, maintenance, parse_action};
+use crate::workload::{Cluster, Draw, maintenance, parse_action};
 use determinism::{Rng, Time};
 use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::Action;
 use scenario::action::RELEASE_VERSION;
 
-use super::liveness::{self, send_and_wait};
-
 pub(super) fn run(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     let changes = maintenance::changes_of_bootstrap_entities(cluster, rng);
     for request in changes.into_iter().chain(feature_downgrades(cluster, rng)?) {
-        send_and_wait(cluster, request)?;
+        cluster.send_and_wait(request)?;
     }
     for request in dry_runs(cluster)? {
-        send_and_wait(cluster, request)?;
+        cluster.send_and_wait(request)?;
     }
-    liveness::await_catch_up(cluster)?;
+    cluster.await_catch_up()?;
     // The leader is among them, so that another activation follows.
     let leader = cluster.run.leader()?;
     let mut nodes = cluster.ids();
@@ -64,5 +62,5 @@ fn restart_with_script(cluster: &mut Cluster, id: NodeId, rng: &mut Rng) {
     cluster.run_for(Time::ZERO);
     let release = cluster.machine(id).config().server().release;
     maintenance::run_start_script(cluster, (id, release), rng.chance(1, 2), rng);
-    cluster.allow_restart(id, Time::from_millis(rng.range(10, 100)));
+    cluster.allow_restart(id, rng.millis(10..100));
 }

@@ -1,21 +1,18 @@
 //! Profile `membership`: an administrator changes the voters, features and releases while faults are injected.
 
-use determinism::{Rng, Time};
+use determinism::Time;
 use invariants::Skip;
-use records::{NodeId, ReplicaKey};
-use releases::Rules;
+use records::NodeId;
 use releases::raft::{ObserverFetchTimeout, UpdateVoter};
 use scenario::Spanned;
-use scenario::action::{ClientAction, Nodes, ProcessAction, QuorumKind};
+use scenario::action::{ClientAction, QuorumKind};
 use scenario::condition::Fact;
-use world::Machine;
 
 use super::fault_weights::FaultMix;
-use super::liveness::{self, CLUSTER_RECOVERS, LIVENESS_BOUND};
 use super::outcome::SeedOutcome;
 use crate::workload::{
-    Administration, Cluster, ClusterShape, FaultTiming, add_voter, leader_voters, non_voters, pick,
-    remove_voter, set_config,
+    Administration, CLUSTER_RECOVERS, Cluster, ClusterShape, Draw, FaultTiming, LIVENESS_BOUND,
+    Quorum, add_voter, remove_voter, set_config, stop,
 };
 
 const RETRY_INTERVAL: Time = Time::from_secs(2);
@@ -23,13 +20,13 @@ const RETRY_INTERVAL: Time = Time::from_secs(2);
 const NEW_PORT: u16 = 9193;
 
 /// Changes the voters of a working quorum while faults are injected, and then checks recovery.
-pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
+pub(super) fn run_seed(shape: ClusterShape) -> SeedOutcome {
     let shape = shape
-        .with_observers(1, rules)
-        .with_random_snapshots(rules)
-        .with_random_chunk_sizes(rules);
+        .with_observers(1)
+        .with_random_snapshots()
+        .with_random_chunk_sizes();
     let mut cluster = shape.cluster();
-    cluster.start_all(|| Time::ZERO);
+    cluster.start_all();
     let faults = FaultMix::Quorum.draw(&cluster, cluster.ids(), FaultTiming::AfterElections);
     let faults = faults.limit_data_loss_to_one_node();
     let mut description = format!("{shape}; {faults}");
@@ -38,9 +35,10 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
         if let Some(id) = moved_voter {
             description = format!("{description}; node {id} moves");
         }
-        let administration = Administration::random(cluster.rng("administration"), &faults, rules);
-        let mut rng = Rng::from_seed(seed).fork("membership");
-        let length = Time::from_secs(pick(&mut rng, &[15, 15, 70]));
+        let administration =
+            Administration::random(cluster.rng("administration"), &faults, &shape.rules);
+        let mut rng = shape.rng("membership");
+        let length = Time::from_secs(rng.choose(&[15, 15, 70]));
         let now = cluster.run.now();
         let mut voter_with_stale_address = None;
         if let Some(id) = moved_voter {
@@ -54,17 +52,16 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
             }
         } else {
             cluster.director.begin_administration(now, administration);
-            cluster.director.begin_faults(now, faults);
-            cluster.run_for(length);
+            cluster.run_with_faults(faults, length);
         }
-        let recovered_in = liveness::check_recovery(&mut cluster)?;
+        let recovered_in = cluster.check_recovery()?;
         if let Some(id) = voter_with_stale_address {
             check_address_update(&mut cluster, id)?;
         }
         check_voter_change(&mut cluster, moved_voter);
         Some(recovered_in)
     });
-    liveness::finish_run(cluster, seed, description, recovered_in)
+    cluster.finish_run(shape.seed, description, recovered_in)
 }
 
 /// Checks that without faults, a retried request eventually adds or removes a voter of a dynamic quorum. `moved_voter` is the voter with
@@ -73,23 +70,25 @@ fn check_voter_change(cluster: &mut Cluster, moved_voter: Option<NodeId>) {
     let max_attempts = LIVENESS_BOUND.as_micros() / RETRY_INTERVAL.as_micros();
     let mut change: Option<(ClientAction, Fact)> = None;
     for _ in 0..max_attempts {
-        let Some((voters, is_dynamic)) = leader_voters(&cluster.run) else {
+        let Some(quorum) = Quorum::of(&cluster.run) else {
             cluster.run_for(RETRY_INTERVAL);
             continue;
         };
         // The configurations list the moved voter's old address, so leader discovery needs another of the initial voters.
         let is_reachable_voter =
-            |id: &NodeId| Some(*id) != moved_voter && voters.iter().any(|voter| voter.id == *id);
+            |id: &NodeId| Some(*id) != moved_voter && quorum.voters.contains(id);
         let initial_voters = &cluster.run.spec().controllers;
         let has_no_reachable_voter = !initial_voters.iter().any(is_reachable_voter);
-        if !is_dynamic {
+        if !quorum.is_dynamic {
             return;
         }
-        if is_leader_undiscoverable(cluster) || (moved_voter.is_some() && has_no_reachable_voter) {
-            return cluster.skip_nodes(Skip::VoterChange, cluster.run.leader().or(moved_voter));
+        if is_leader_undiscoverable(cluster, quorum.leader)
+            || (moved_voter.is_some() && has_no_reachable_voter)
+        {
+            return cluster.skip_nodes(Skip::VoterChange, [quorum.leader]);
         }
         let (request, goal) = change
-            .get_or_insert_with(|| next_voter_change(cluster, &voters))
+            .get_or_insert_with(|| next_voter_change(&quorum))
             .clone();
         cluster.act(request);
         if cluster.try_wait(goal, RETRY_INTERVAL) {
@@ -104,15 +103,14 @@ fn check_voter_change(cluster: &mut Cluster, moved_voter: Option<NodeId>) {
 /// whose observers may never find a leader at a new address.
 fn move_a_voter(cluster: &mut Cluster) -> Option<NodeId> {
     let mut rng = cluster.rng("a new address");
-    let (voters, is_dynamic) = leader_voters(&cluster.run)?;
-    let needs_bootstrap_servers = |machine: &Machine| uses_bootstrap_servers(machine.rules());
-    if !is_dynamic || cluster.machines().any(needs_bootstrap_servers) || !rng.chance(1, 3) {
+    let quorum = Quorum::of(&cluster.run)?;
+    if !quorum.is_dynamic || uses_bootstrap_servers(cluster) || !rng.chance(1, 3) {
         return None;
     }
-    let id = rng.pick(&voters)?.id;
+    let id = *rng.pick(&quorum.voters)?;
     let listener = format!("CONTROLLER://node-{id}:{NEW_PORT}");
     cluster.declare(set_config(Some(id), "listeners", &listener));
-    cluster.act(ProcessAction::Stop(Nodes::single(id), None));
+    cluster.act(stop(id));
     Some(id)
 }
 
@@ -139,28 +137,28 @@ fn check_address_update(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
     cluster.eventually(has_new_address(id), CLUSTER_RECOVERS)
 }
 
-fn uses_bootstrap_servers(rules: &Rules) -> bool {
-    rules.raft.observer_fetch_timeout == ObserverFetchTimeout::AsksBootstrapServers
+fn uses_bootstrap_servers(cluster: &Cluster) -> bool {
+    let mut timeouts = cluster
+        .machines()
+        .map(|machine| machine.rules().raft.observer_fetch_timeout);
+    timeouts.any(|timeout| timeout == ObserverFetchTimeout::AsksBootstrapServers)
 }
 
 /// Whether the leader is missing from the bootstrap servers of some node. Up to 4.1, an observer that loses such a leader never
 /// finds it again. This only affects a quorum that started out static, because its configurations list only the initial voters.
-fn is_leader_undiscoverable(cluster: &Cluster) -> bool {
-    let (leader, spec) = (cluster.run.leader(), cluster.run.spec());
-    let mut machines = cluster.machines();
+fn is_leader_undiscoverable(cluster: &Cluster, leader: NodeId) -> bool {
+    let spec = cluster.run.spec();
     spec.quorum == QuorumKind::Static
-        && leader.is_some_and(|id| !spec.controllers.contains(&id))
-        && machines.any(|machine| uses_bootstrap_servers(machine.rules()))
+        && !spec.controllers.contains(&leader)
+        && uses_bootstrap_servers(cluster)
 }
 
 /// The voter change to request after the faults, and the fact that holds once it is done.
-fn next_voter_change(cluster: &Cluster, voters: &[ReplicaKey]) -> (ClientAction, Fact) {
+fn next_voter_change(quorum: &Quorum) -> (ClientAction, Fact) {
     // As in Kafka, a removed voter can still be the leader. It cannot be added again, because it never counts as caught up with itself.
-    let leader = cluster.run.leader();
-    let mut non_voters = non_voters(&cluster.ids(), voters).into_iter();
-    if let Some(id) = non_voters.find(|id| Some(*id) != leader) {
+    if let Some(&id) = quorum.non_voters.iter().find(|id| **id != quorum.leader) {
         return (add_voter(id), Fact::Voter(Spanned::unspanned(id)));
     }
-    let last = voters.last().expect("a quorum has a voter").id;
+    let last = *quorum.voters.last().expect("a quorum has a voter");
     (remove_voter(last), Fact::NonVoter(Spanned::unspanned(last)))
 }

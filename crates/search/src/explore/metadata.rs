@@ -11,10 +11,9 @@ use scenario::action::{
 };
 
 use super::limit_requests::{FLAWED_REQUESTS, GUARD_REQUESTS, OVERLONG_CONFIG, expand_template};
-use super::liveness::{self, send_and_wait};
 use super::outcome::SeedOutcome;
 use crate::workload::{
-    Cluster, ClusterShape, MetadataRequests, SCRIPTED_BROKERS, pick, update_feature,
+    Cluster, ClusterShape, Draw, MetadataRequests, SCRIPTED_BROKERS, crash, isolate, update_feature,
 };
 
 /// Config keys with candidate values. Short sessions expire between requests, and a linger of zero speeds requests up.
@@ -44,54 +43,49 @@ const RECORD_VERSIONS: [&str; 8] = [
 /// Long enough for one log cleanup: Raft deletes old segments once a minute.
 pub(super) const CLEANING_INTERVAL: Time = Time::from_secs(61);
 
-pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
-    let mut rng = Rng::from_seed(seed).fork("metadata");
-    let settings = SETTINGS.map(|(key, values)| (key, pick(&mut rng, values)));
+pub(super) fn run_seed(shape: ClusterShape) -> SeedOutcome {
+    let mut rng = shape.rng("metadata");
+    let settings = SETTINGS.map(|(key, values)| (key, rng.choose(values)));
     let mut shape = shape.with_settings(&settings);
-    let loads_snapshot = shape.releases().count() >= 3 && rng.chance(1, 2);
+    let loads_snapshot = shape.nodes.len() >= 3 && rng.chance(1, 2);
     if loads_snapshot {
-        shape = shape.with_short_logs(rules);
+        shape = shape.with_short_logs();
     }
-    if rules.iter().any(|rules| rules.release.runs_on_jars()) {
+    if shape.rules.iter().any(|rules| rules.release.runs_on_jars()) {
         // A real controller fences the scripted brokers when their sessions expire.
         shape = shape.with_settings(&[("broker.session.timeout.ms", "9000")]);
     }
-    let shape = with_random_tasks_and_version(shape, rules, &mut rng);
+    let shape = with_random_tasks_and_version(shape, &mut rng);
     let mut cluster = shape.forked_cluster();
-    cluster.start_all(|| Time::ZERO);
+    cluster.start_all();
     let result = run_workload(&mut cluster, &mut rng, loads_snapshot);
-    finish_checked_requests(cluster, seed, &shape, result)
+    finish_checked_requests(cluster, &shape, result)
 }
 
 /// Ends a run of sequential requests. `result` is `None` if a failure has interrupted them.
 pub(super) fn finish_checked_requests(
     mut cluster: Cluster,
-    seed: u64,
     shape: &ClusterShape,
     result: Option<()>,
 ) -> SeedOutcome {
     let count = cluster.run.checked_request_count();
     let description = format!("{shape}; {count} requests checked");
-    let recovered_in = result.and_then(|()| liveness::check_recovery(&mut cluster));
-    liveness::finish_run(cluster, seed, description, recovered_in)
+    let recovered_in = result.and_then(|()| cluster.check_recovery());
+    cluster.finish_run(shape.seed, description, recovered_in)
 }
 
-fn with_random_tasks_and_version(
-    shape: ClusterShape,
-    rules: &[Rules],
-    rng: &mut Rng,
-) -> ClusterShape {
-    let settings = PERIODIC_SETTINGS.map(|(key, values)| (key, pick(rng, values)));
+fn with_random_tasks_and_version(shape: ClusterShape, rng: &mut Rng) -> ClusterShape {
+    let settings = PERIODIC_SETTINGS.map(|(key, values)| (key, rng.choose(values)));
     let mut shape = shape.with_settings(&settings);
     // The model has only the default of this internal setting.
     let has_setting =
         |rules: &Rules| rules.release.runs_on_jars() && rules.release.base() >= Release::V3_9_0;
-    if rules.iter().all(has_setting) && rng.chance(1, 2) {
+    if shape.rules.iter().all(has_setting) && rng.chance(1, 2) {
         shape = shape.with_settings(&[("unclean.leader.election.interval.ms", "500")]);
     }
     let is_static = shape.quorum == scenario::action::QuorumKind::Static;
-    let name = pick(rng, &RECORD_VERSIONS[if is_static { 0 } else { 5 }..]);
-    if let Some(tool) = rules.iter().map(|rules| rules.release).min()
+    let name = rng.choose(&RECORD_VERSIONS[if is_static { 0 } else { 5 }..]);
+    if let Some(tool) = shape.explored_releases().into_iter().min()
         && rng.chance(2, 5)
         && let Some(info) = tool.features().metadata_version_named(name)
         && info.version <= tool.features().latest_production
@@ -104,15 +98,15 @@ fn with_random_tasks_and_version(
 /// Waits for the quorum, and then registers and unfences the scripted brokers, which send requests but have no process.
 pub(super) fn register_brokers(cluster: &mut Cluster) -> Option<()> {
     cluster.await_controller()?;
-    liveness::await_catch_up(cluster)?;
+    cluster.await_catch_up()?;
     for broker in SCRIPTED_BROKERS {
         let registration = MetadataRequest::RegisterBroker {
             broker,
             directories: 1,
             incarnation: Incarnation::AfterCrash,
         };
-        send_and_wait(cluster, registration)?;
-        send_and_wait(cluster, ClientAction::BrokerHeartbeat(broker))?;
+        cluster.send_and_wait(registration)?;
+        cluster.send_and_wait(ClientAction::BrokerHeartbeat(broker))?;
     }
     Some(())
 }
@@ -128,9 +122,9 @@ fn run_workload(cluster: &mut Cluster, rng: &mut Rng, loads_snapshot: bool) -> O
         let request = random_request(cluster, rng, &kinds)?;
         match rng.below(80) {
             0 | 1 => failover(cluster, rng, request)?,
-            2 => send_and_wait(cluster, feature_update(rng))?,
-            3..8 => send_and_wait(cluster, expand_template(rng.pick(GUARD_REQUESTS)?, rng))?,
-            _ => send_and_wait(cluster, request)?,
+            2 => cluster.send_and_wait(feature_update(rng))?,
+            3..8 => cluster.send_and_wait(expand_template(rng.choose(GUARD_REQUESTS), rng))?,
+            _ => cluster.send_and_wait(request)?,
         };
         cluster.await_controller()?;
         if rng.chance(1, 4) {
@@ -149,9 +143,9 @@ fn send_flawed_request(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     let template = if rules.long_config_values == LongConfigValues::Refused && rng.chance(1, 30) {
         OVERLONG_CONFIG
     } else {
-        rng.pick(FLAWED_REQUESTS)?
+        rng.choose(FLAWED_REQUESTS)
     };
-    send_and_wait(cluster, expand_template(template, rng))?;
+    cluster.send_and_wait(expand_template(template, rng))?;
     cluster.await_controller()?;
     Some(())
 }
@@ -161,7 +155,7 @@ fn random_request(cluster: &Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<Cli
     let kind = if image.topics().is_empty() && rng.chance(1, 2) {
         MetadataRequests::TOPIC
     } else {
-        *rng.pick(kinds)?
+        rng.choose(kinds)
     };
     Some(MetadataRequests { rng, image }.generate_in_any_form(kind))
 }
@@ -172,17 +166,17 @@ fn force_snapshot_load(cluster: &mut Cluster, rng: &mut Rng, kinds: &[u64]) -> O
         (0..40).try_for_each(|_| {
             cluster.await_controller()?;
             let request = random_request(cluster, rng, kinds)?;
-            send_and_wait(cluster, request).map(drop)
+            cluster.send_and_wait(request).map(drop)
         })
     };
     let follower = *cluster.others(cluster.run.leader()?).first()?;
-    cluster.act(NetworkAction::Isolate(Nodes::single(follower)));
+    cluster.act(isolate(follower));
     send_requests(cluster)?;
     cluster.run_for(CLEANING_INTERVAL);
     cluster.act(NetworkAction::Heal);
-    liveness::await_catch_up(cluster)?;
+    cluster.await_catch_up()?;
     cluster.await_controller()?;
-    cluster.act(ProcessAction::Crash(Nodes::single(cluster.run.leader()?)));
+    cluster.act(crash(cluster.run.leader()?));
     cluster.run_for(Time::from_secs(4));
     send_requests(cluster)
 }
@@ -202,18 +196,18 @@ fn feature_update(rng: &mut Rng) -> ClientAction {
 
 /// Sends `request`, and forces a failover while the request may be applied but not yet committed.
 fn failover(cluster: &mut Cluster, rng: &mut Rng, request: ClientAction) -> Option<Time> {
-    let leader = Nodes::single(cluster.run.leader()?);
+    let leader = cluster.run.leader()?;
     cluster.act(request);
     cluster.run_for(Time::from_micros(rng.range(4_000, 14_000)));
     cluster.director.count_fault();
     match rng.below(4) {
-        0 => cluster.act(ProcessAction::Crash(leader)),
+        0 => cluster.act(crash(leader)),
         1 => cluster.act(ProcessAction::Crash(Nodes::all())),
         2 => cluster.act(ClientAction::InjectException),
-        _ => cluster.act(NetworkAction::Isolate(leader)),
+        _ => cluster.act(isolate(leader)),
     }
     cluster.run_for(Time::from_secs(4));
     cluster.act(NetworkAction::Heal);
     cluster.await_controller()?;
-    liveness::await_catch_up(cluster)
+    cluster.await_catch_up()
 }

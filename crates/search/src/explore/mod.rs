@@ -68,7 +68,6 @@ pub use baseline::Comparison;
 pub use coverage::{CoverageEvent, NOT_AS_FORMATTED};
 pub use engine::run::BugOverrides;
 pub use exploration::{Exploration, ImpossibleSelection};
-pub use liveness::LIVENESS_BOUND;
 pub(crate) use liveness::{have_caught_up, nodes_or_all};
 pub use outcome::SeedOutcome;
 pub use profile::Profile;

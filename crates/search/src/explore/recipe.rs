@@ -1,16 +1,15 @@
 use std::collections::BTreeMap;
 
-use determinism::{Rng, Time};
 use invariants::Skip;
-use releases::{Rules, UnknownBug};
+use releases::UnknownBug;
 use scenario::action::QuorumKind;
 
 use super::disk_damage::PlannedDamage;
 use super::outcome::SeedOutcome;
-use super::{liveness, rejoin};
+use super::rejoin;
 use crate::workload::{
-    Administration, Clients, ClusterShape, Fault, FaultContract, FaultTiming, Faults, UnknownFault,
-    parse_kind,
+    Administration, Clients, ClusterShape, Draw, Fault, FaultContract, FaultTiming, Faults,
+    UnknownFault, parse_kind,
 };
 
 /// A test profile that is defined by data. Each seed starts a cluster, injects faults for some time, and then checks recovery.
@@ -116,23 +115,15 @@ impl Recipe {
         self.faults.iter().map(parse).collect()
     }
 
-    pub(super) fn run_seed(
-        &self,
-        seed: u64,
-        mut shape: ClusterShape,
-        rules: &[Rules],
-    ) -> SeedOutcome {
-        let mut rng = Rng::from_seed(seed).fork("recipe");
-        let observers = rng.below(self.most_observers + 1);
-        if observers > 0 {
-            shape = shape.with_observers(observers, rules);
-        }
+    pub(super) fn run_seed(&self, mut shape: ClusterShape) -> SeedOutcome {
+        let mut rng = shape.rng("recipe");
+        shape = shape.with_observers(rng.below(self.most_observers + 1));
         if rng.chance(self.small_checkpoints, 100) {
-            shape = shape.with_short_logs(rules);
+            shape = shape.with_short_logs();
         }
         shape = shape.with_random_idle_interval();
         let mut cluster = shape.cluster();
-        cluster.start_all(|| Time::ZERO);
+        cluster.start_all();
         let weights = self.weights().expect("the exploration has checked them");
         let (fault_rng, ids) = (cluster.rng("faults"), cluster.ids());
         let mut faults = Faults::weighted(
@@ -160,7 +151,7 @@ impl Recipe {
             let now = cluster.run.now();
             if self.changes {
                 let administration =
-                    Administration::random(cluster.rng("administration"), &faults, rules);
+                    Administration::random(cluster.rng("administration"), &faults, &shape.rules);
                 cluster.director.begin_administration(now, administration);
             }
             if let Some(damage) = &damage {
@@ -171,14 +162,13 @@ impl Recipe {
                 cluster.director.begin_clients(now, clients);
             }
             let (min_ms, max_ms) = self.faults_for_ms;
-            cluster.director.begin_faults(now, faults);
-            cluster.run_for(Time::from_millis(rng.range(min_ms, max_ms + 1)));
+            cluster.run_with_faults(faults, rng.millis(min_ms..max_ms + 1));
             if self.contract == FaultContract::Outside {
                 cluster.skip(Skip::Liveness);
-                recovered_in = liveness::heal_and_recover(&mut cluster, None);
-                return SeedOutcome::of(cluster, seed, description, recovered_in);
+                recovered_in = cluster.heal_and_recover(None);
+                return SeedOutcome::of(cluster, shape.seed, description, recovered_in);
             }
-            recovered_in = liveness::check_recovery(&mut cluster);
+            recovered_in = cluster.check_recovery();
             let had_damage = damage.is_some();
             if let Some(damage) = damage.filter(|_| recovered_in.is_some()) {
                 recovered_in = damage.inject(&mut cluster);
@@ -189,6 +179,6 @@ impl Recipe {
                 rejoin::check_minority_rejoin(&mut cluster);
             }
         }
-        liveness::finish_run(cluster, seed, description, recovered_in)
+        cluster.finish_run(shape.seed, description, recovered_in)
     }
 }

@@ -7,7 +7,7 @@ use scenario::condition::Fact;
 
 use super::liveness::ALL_CATCH_UP;
 use super::situation_runner::{STABLE_LEADER, skips_stable_leader};
-use crate::workload::{Cluster, leader_voters, pick};
+use crate::workload::{Cluster, Draw, Quorum, isolate};
 
 /// The minimum duration of the partition, which exceeds the fetch timeout of 2 s.
 const MIN_PARTITION_MS: u64 = 2_500;
@@ -25,30 +25,31 @@ pub(super) fn check_minority_rejoin(cluster: &mut Cluster) -> Option<()> {
     }
     cluster.run_for(SETTLE_TIME);
     cluster.eventually(Fact::Converged, ALL_CATCH_UP)?;
-    let (leader, (voters, _)) = (cluster.run.leader()?, leader_voters(&cluster.run)?);
+    let Quorum {
+        leader,
+        voters,
+        followers,
+        ..
+    } = Quorum::of(&cluster.run)?;
     let epoch = cluster.machine(leader).process()?.epoch();
-    let followers = voters.iter().map(|voter| voter.id);
-    let followers: Vec<_> = followers.filter(|id| *id != leader).collect();
     let is_leader = || Fact::Leads(Spanned::unspanned(leader), epoch);
     if followers.is_empty() {
         // The only voter is its own majority.
         cluster.run_while(is_leader(), STABLE_FOR, STABLE_LEADER);
         return Some(());
     }
-    let leader_is_voter = followers.len() < voters.len();
-    if followers.len() < 2 || !leader_is_voter {
+    if followers.len() < 2 || !voters.contains(&leader) {
         return None;
     }
     let mut rng = cluster.rng("a follower returns");
-    let follower = pick(&mut rng, &followers);
-    let duration = Time::from_millis(rng.range(MIN_PARTITION_MS, MAX_PARTITION_MS));
+    let follower = rng.choose(&followers);
+    let duration = rng.millis(MIN_PARTITION_MS..MAX_PARTITION_MS);
     let mut minority = vec![follower];
     minority.extend(followers.iter().filter(|id| **id != follower));
     minority.truncate(followers.len() / 2);
-    let mut majority = cluster.ids();
-    majority.retain(|id| !minority.contains(id));
+    let majority = cluster.ids_where(|machine| !minority.contains(&machine.id()));
     cluster.act(match minority[..] {
-        [id] => NetworkAction::Isolate(Nodes::single(id)),
+        [id] => isolate(id),
         _ => NetworkAction::Split(vec![Nodes::from_ids(minority), Nodes::from_ids(majority)]),
     });
     cluster.run_while(is_leader(), duration, STABLE_LEADER);

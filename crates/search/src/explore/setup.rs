@@ -1,37 +1,37 @@
 //! Profile `setup`: creates clusters with unusual format options, configurations and older directories.
 
 use determinism::{Rng, Time};
-use engine::run::BugOverrides;
 use quorum_controller::request::Execution;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
 use scenario::action::{
-    DiskAction, Format, FormatVoters, LinkEnds, NetworkAction, Nodes, ProcessAction, QuorumKind,
-    ReformatPolicy,
+    DiskAction, Format, FormatVoters, NetworkAction, Nodes, QuorumKind, ReformatPolicy,
 };
 use scenario::condition::Fact;
 
-use super::format_mistakes::{OTHER_CLUSTER_ID, try_formatted_disks, try_wrong_options};
+use super::format_mistakes::{OTHER_CLUSTER_ID, run_tool, try_formatted_disks, try_wrong_options};
 use super::limit_requests::{GUARD_REQUESTS, expand_template};
-use super::liveness::{self, ALL_CATCH_UP, CLUSTER_RECOVERS};
+use super::liveness::{self, ALL_CATCH_UP};
 use super::maintenance;
 use super::outcome::SeedOutcome;
-use crate::workload::{Cluster, ClusterShape, pick, selector, supports, upgrade_request};
+use crate::workload::{
+    CLUSTER_RECOVERS, Cluster, ClusterShape, Draw, crash, link, supports, upgrade_request,
+};
 
-pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> SeedOutcome {
-    let mut rng = Rng::from_seed(seed).fork("setup");
+pub(super) fn run_seed(mut shape: ClusterShape) -> SeedOutcome {
+    let mut rng = shape.rng("setup");
     let oldest = shape.oldest_release();
     let can_start_on_older_release =
         shape.quorum == QuorumKind::Static && oldest >= Release::V3_9_0;
-    let description = shape.to_string();
+    let (seed, description) = (shape.seed, shape.to_string());
     let is_one_release = shape.has_one_release();
     let (mut cluster, variant) = match rng.below(12) {
         0 | 1 if can_start_on_older_release => (
-            with_wildcard_listener(shape, bugs, &mut rng),
+            with_wildcard_listener(shape, &mut rng),
             "listeners on every address, formatted by 3.8.1",
         ),
         2 if can_start_on_older_release && oldest.base() > Release::V3_9_2 => {
-            (upgraded_cluster(shape, bugs), "created at 3.3-IV0 by 3.9.2")
+            (upgraded_cluster(shape), "created at 3.3-IV0 by 3.9.2")
         }
         3 => (
             with_slow_links(shape, &mut rng),
@@ -42,13 +42,13 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
             let cluster = with_random_format(&shape, oldest, &mut rng);
             (cluster, "unstable versions are enabled")
         }
-        5..9 if shape.releases().count() >= 3 => (
+        5..9 if shape.nodes.len() >= 3 => (
             with_foreign_node(&shape, oldest),
             "one node is first formatted for another cluster",
         ),
         9 if is_one_release && shape.quorum == QuorumKind::Dynamic => {
-            let rules = bugs.rules(oldest).expect("the bugs have been checked");
-            let cluster = with_random_format(&shape.with_observer(rules), oldest, &mut rng);
+            shape.nodes.push(shape.nodes[0].clone());
+            let cluster = with_random_format(&shape, oldest, &mut rng);
             (cluster, "an observer is formatted like the voters")
         }
         _ => (
@@ -56,7 +56,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
             "drawn options of the storage tool",
         ),
     };
-    cluster.start_all(|| Time::ZERO);
+    cluster.start_all();
     let elected_in = cluster.wait(Fact::Leader(None), ELECTION_BOUND, Some(CLUSTER_RECOVERS));
     if elected_in.is_some() && rng.chance(1, 2) {
         race_with_activation(&mut cluster, &mut rng);
@@ -66,16 +66,16 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> S
         recovered_in = cluster.wait(Fact::Ready, ELECTION_BOUND, Some(CLUSTER_RECOVERS));
     }
     let commit_time = recovered_in.and_then(|_| {
-        cluster.director.end_faults(&cluster.run);
+        cluster.end_faults();
         if is_one_release && rng.chance(3, 4) {
             maintenance::run(&mut cluster, &mut rng)?;
             cluster.wait(Fact::Ready, ELECTION_BOUND, Some(CLUSTER_RECOVERS))?;
         }
-        liveness::await_catch_up(&mut cluster)?;
+        cluster.await_catch_up()?;
         liveness::check_prompt_commit(&mut cluster)
     });
     let description = format!("{description}; {variant}");
-    liveness::finish_run(cluster, seed, description, commit_time.and(recovered_in))
+    cluster.finish_run(seed, description, commit_time.and(recovered_in))
 }
 
 /// Races requests against the controller's activation, which must be processed first.
@@ -101,10 +101,10 @@ const SALTED_USER: &str = "SCRAM-SHA-256=[name=admin,salt=c2FsdA==,saltedpasswor
 const ELECTION_BOUND: Time = Time::from_secs(180);
 
 /// Empties and formats all disks with the options that the kind of quorum needs.
-fn default_format(cluster: &Cluster, shape: &ClusterShape, tool: Release) -> Format {
+fn default_format(shape: &ClusterShape, tool: Release) -> Format {
     Format {
         formatted: Some(ReformatPolicy::Again),
-        ..Format::new(cluster.ids(), Some(tool), shape.format_voters())
+        ..Format::new(shape.ids(), Some(tool), shape.format_voters())
     }
 }
 
@@ -114,14 +114,16 @@ fn with_foreign_node(shape: &ClusterShape, tool: Release) -> Cluster {
     let id = *cluster.ids().last().expect("a cluster has nodes");
     let correct = Format {
         nodes: Nodes::single(id),
-        ..default_format(&cluster, shape, tool)
+        ..default_format(shape, tool)
     };
-    cluster.act(DiskAction::Format(Format {
-        cluster_id: Some(OTHER_CLUSTER_ID.to_owned()),
-        ..correct.clone()
-    }));
-    cluster.run_for(Time::ZERO);
-    cluster.start_all(|| Time::ZERO);
+    run_tool(
+        &mut cluster,
+        Format {
+            cluster_id: Some(OTHER_CLUSTER_ID.to_owned()),
+            ..correct.clone()
+        },
+    );
+    cluster.start_all();
     cluster.run_for(Time::from_secs(6));
     cluster.crash_without_restart(id);
     cluster.act(DiskAction::Format(correct));
@@ -133,7 +135,7 @@ fn with_foreign_node(shape: &ClusterShape, tool: Release) -> Cluster {
 /// Formats with random options for the `kafka-storage` of release `tool`. Uses the defaults if eight attempts give no usable quorum.
 fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
     let mut cluster = shape.cluster();
-    let mut default_format = default_format(&cluster, shape, tool);
+    let mut default_format = default_format(shape, tool);
     let default_voters = default_format.voters;
     try_wrong_options(&mut cluster, &default_format, rng);
     if rng.chance(1, 2) {
@@ -142,15 +144,14 @@ fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Clu
     for _ in 0..8 {
         let mut format = randomize_format(default_format.clone(), tool, rng);
         format.scram.extend(default_format.scram.clone());
-        let can_run = |(_, release)| release == tool || supports_format(release, &format, tool);
+        let can_run = |release| release == tool || supports_format(release, &format, tool);
         let is_usable = format.voters == default_voters
             && format
                 .features
                 .iter()
                 .all(|(name, _)| name != KRAFT_VERSION)
             && shape.releases().all(can_run);
-        cluster.act(DiskAction::Format(format));
-        cluster.run_for(Time::ZERO);
+        run_tool(&mut cluster, format);
         let has_files = |machine: &world::Machine| {
             let mut files = machine.disk().files_in(machine.metadata_dir());
             files.next().is_some()
@@ -185,7 +186,7 @@ fn randomize_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format 
             Some(InitialControllers),
             Some(NoInitialControllers),
         ];
-        format.voters = pick(rng, &options);
+        format.voters = rng.choose(&options);
     }
     let version = rng.pick(feature_table.metadata_versions);
     if rng.chance(1, 2) {
@@ -198,7 +199,7 @@ fn randomize_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format 
     for feature in feature_table.features {
         if feature.name != KRAFT_VERSION && rng.chance(1, 6) {
             let (latest, unknown) = (feature.latest_production, feature.latest_testing() + 1);
-            let level = pick(rng, &[0, 1.min(latest), latest, unknown]);
+            let level = rng.choose(&[0, 1.min(latest), latest, unknown]);
             format.features.push((feature.name.to_owned(), level));
         }
     }
@@ -208,32 +209,34 @@ fn randomize_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format 
 }
 
 /// Creates a cluster on an older release. Bugs are injected afterwards, because one could make that release reject the configuration.
-fn cluster_on_release(mut shape: ClusterShape, release: Release, bugs: &BugOverrides) -> Cluster {
+fn cluster_on_release(mut shape: ClusterShape, release: Release) -> Cluster {
     shape.first_release = Some(release);
     let mut cluster = shape.cluster();
-    bugs.declarations()
+    shape
+        .bugs
+        .declarations()
         .for_each(|declaration| cluster.declare(declaration));
     cluster
 }
 
-fn with_wildcard_listener(shape: ClusterShape, bugs: &BugOverrides, rng: &mut Rng) -> Cluster {
+fn with_wildcard_listener(shape: ClusterShape, rng: &mut Rng) -> Cluster {
     let (no_host, wildcard) = ("CONTROLLER://:9093", "CONTROLLER://0.0.0.0:9093");
     let listeners = if rng.chance(1, 2) { no_host } else { wildcard };
     let shape = shape.with_settings(&[("listeners", listeners)]);
-    cluster_on_release(shape, Release::V3_8_1, bugs)
+    cluster_on_release(shape, Release::V3_8_1)
 }
 
 /// A cluster that was upgraded from its initial metadata.version, has a snapshot with the new one, and is down for a release upgrade.
-fn upgraded_cluster(shape: ClusterShape, bugs: &BugOverrides) -> Cluster {
-    let (old_release, releases) = (Release::V3_9_2, shape.releases().collect::<Vec<_>>());
+fn upgraded_cluster(shape: ClusterShape) -> Cluster {
+    let (old_release, releases) = (Release::V3_9_2, shape.all_nodes());
     let shape = shape
         .formatted_by(old_release, Some("3.3-IV0".to_owned()))
         .with_settings(&[("metadata.log.max.record.bytes.between.snapshots", "1")]);
-    let mut cluster = cluster_on_release(shape, old_release, bugs);
+    let mut cluster = cluster_on_release(shape, old_release);
     for (id, _) in &releases {
         cluster.director.set_next_release(*id, old_release);
     }
-    cluster.start_all(|| Time::ZERO);
+    cluster.start_all();
     cluster.await_controller();
     let version = "3.9-IV0".to_owned();
     let upgrade = upgrade_request(METADATA_VERSION, &version, Execution::Apply);
@@ -242,7 +245,7 @@ fn upgraded_cluster(shape: ClusterShape, bugs: &BugOverrides) -> Cluster {
     cluster.run_for(Time::from_secs(2));
     for (id, release) in releases {
         cluster.director.set_next_release(id, release);
-        cluster.act(ProcessAction::Crash(Nodes::single(id)));
+        cluster.act(crash(id));
     }
     cluster.run_for(Time::ZERO);
     cluster
@@ -255,11 +258,10 @@ fn with_slow_links(shape: ClusterShape, rng: &mut Rng) -> Cluster {
         ("controller.quorum.election.backoff.max.ms", "100"),
     ];
     let mut cluster = shape.with_settings(&settings).cluster();
-    let delay = Time::from_millis(rng.range(120, 210));
+    let delay = rng.millis(120..210);
     for from in cluster.ids() {
         for to in cluster.others(from) {
-            let (from, to) = (selector(from), selector(to));
-            cluster.act(NetworkAction::Delay(LinkEnds { from, to }, delay));
+            cluster.act(NetworkAction::Delay(link(from, to), delay));
         }
     }
     cluster

@@ -1,14 +1,12 @@
 //! Ten failure patterns, modelled on the nine tests of `4.4:raft/src/test/…/RaftEventSimulationTest.java`.
 
 use itertools::Itertools;
-use strum::{EnumString, IntoStaticStr, VariantArray};
+use strum::{IntoStaticStr, VariantArray};
 
 /// A failure pattern that is applied to a working quorum.
 ///
 /// Killing the leader and shutting it down are one test in Kafka's simulation, but two situations here.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumString, IntoStaticStr, VariantArray,
-)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr, VariantArray)]
 #[strum(serialize_all = "kebab-case")]
 pub enum Situation {
     /// A leader is elected, and its controller becomes active.
@@ -90,13 +88,6 @@ impl Situation {
 #[cfg(test)]
 mod tests {
     use super::Situation;
-
-    #[test]
-    fn every_situation_is_found_by_its_name() {
-        for situation in Situation::ALL {
-            assert_eq!(situation.name().parse(), Ok(situation));
-        }
-    }
 
     #[test]
     fn every_situation_supports_three_and_five_voters() {

@@ -5,16 +5,15 @@ use invariants::Skip;
 use records::NodeId;
 use releases::raft::PreVote;
 use scenario::action::{
-    DiskAction, Format, FormatVoters, NetworkAction, NodeSelector, Nodes, ProcessAction,
-    QuorumKind, ReformatPolicy,
+    DiskAction, Format, FormatVoters, NetworkAction, NodeSelector, Nodes, QuorumKind,
+    ReformatPolicy,
 };
-use scenario::condition::Fact;
+use scenario::condition::{Count, Fact};
 use scenario::{Condition, Spanned};
 use world::Machine;
 
-use super::liveness::{CLUSTER_RECOVERS, greater_than};
 use super::situation::Situation;
-use crate::workload::{Cluster, pick, selector};
+use crate::workload::{CLUSTER_RECOVERS, Cluster, Draw, isolate, selector, stop};
 
 /// The invariant that is violated by a needless leader change.
 pub(super) const STABLE_LEADER: &str = "LDR-3";
@@ -46,7 +45,7 @@ impl Situation {
                 [INITIAL_CUTS_3_NODES, INITIAL_CUTS_5_NODES],
             );
         }
-        cluster.start_all(|| Time::ZERO);
+        cluster.start_all();
         let has_leader = Condition::all([Fact::Ready, Fact::Leader(None)]);
         cluster.eventually(has_leader, CLUSTER_RECOVERS)?;
         let leader = cluster.run.leader()?;
@@ -58,7 +57,7 @@ impl Situation {
             }
             Situation::LeaderStopped => {
                 cluster.director.disable_restart(leader);
-                cluster.act(ProcessAction::Stop(Nodes::single(leader), None));
+                cluster.act(stop(leader));
                 restart_after_failover(cluster, leader)
             }
             Situation::AllKilled => kill_all(cluster, &mut rng),
@@ -102,13 +101,13 @@ fn kill_all(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     rng.shuffle(&mut ids);
     let restarted = &ids[..=ids.len() / 2];
     for id in restarted {
-        cluster.allow_restart(*id, Time::from_millis(rng.range(0, 500)));
+        cluster.allow_restart(*id, rng.millis(0..500));
     }
     await_progress(cluster, restarted)
 }
 
 fn isolate_until_progress(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
-    cluster.act(NetworkAction::Isolate(Nodes::single(leader)));
+    cluster.act(isolate(leader));
     let rest = cluster.others(leader);
     let elapsed = await_progress(cluster, &rest);
     cluster.act(NetworkAction::Heal);
@@ -136,7 +135,7 @@ fn await_progress(cluster: &mut Cluster, nodes: &[NodeId]) -> Option<Time> {
 
 /// Waits until every node, including the restarted or reconnected ones, learns of a new commit.
 fn await_progress_on_all(cluster: &mut Cluster) -> Option<Time> {
-    let next_offset = greater_than(cluster.run.high_watermark());
+    let next_offset = cluster.next_commit();
     let committed = Fact::Committed(next_offset, Some(Spanned::unspanned(NodeSelector::All)));
     let all_committed = Condition::all([Fact::Running(Nodes::all()), committed]);
     cluster.eventually(all_committed, CLUSTER_RECOVERS)
@@ -151,7 +150,7 @@ pub(super) fn skips_stable_leader(cluster: &mut Cluster) -> bool {
 /// Checks that the leader remains leader and commits, if all nodes have pre-vote. Older releases give no such guarantee.
 fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
     let epoch = cluster.machine(leader).process()?.epoch();
-    let next_offset = greater_than(cluster.run.high_watermark());
+    let next_offset = cluster.next_commit();
     if skips_stable_leader(cluster) {
         cluster.run_for(STABLE_FOR);
     } else {
@@ -170,10 +169,10 @@ fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
 /// Replaces the disk of a random node. All nodes first catch up, so that losing the node's records and vote is safe.
 fn replace_random_disk(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     cluster.eventually(Fact::Converged, CLUSTER_RECOVERS)?;
-    let victim = pick(rng, &cluster.ids());
+    let victim = rng.choose(&cluster.ids());
     let committed = cluster.run.high_watermark();
     lose_disk(cluster, victim);
-    cluster.allow_restart(victim, Time::from_millis(rng.range(200, 5_000)));
+    cluster.allow_restart(victim, rng.millis(200..5_000));
     await_log_past(cluster, victim, committed)
 }
 
@@ -182,7 +181,7 @@ pub(super) fn await_log_past(cluster: &mut Cluster, id: NodeId, offset: i64) -> 
     let caught_up = Condition::all([
         Fact::Ready,
         Fact::Running(Nodes::single(id)),
-        Fact::LogEnd(greater_than(offset), Some(selector(id))),
+        Fact::LogEnd(Count::AtLeast(offset + 1), Some(selector(id))),
     ]);
     cluster.eventually(caught_up, CLUSTER_RECOVERS)
 }

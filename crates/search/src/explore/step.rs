@@ -2,8 +2,8 @@
 //! so it has the same meaning if the timing differs.
 
 use crate::workload::{
-    Cluster, Faults, MetadataRequests, SCRIPTED_BROKERS, add_voter, any_request, leader_voters,
-    non_voters, pick, random_thread_pause, remove_voter, supports, upgrade_request,
+    Cluster, Draw, Faults, MetadataRequests, Quorum, SCRIPTED_BROKERS, add_voter, any_request,
+    crash, isolate, random_thread_pause, remove_voter, stop, supports, upgrade_request,
 };
 use config::ProcessRole;
 use determinism::{Rng, Time};
@@ -120,17 +120,16 @@ impl Step<'_> {
     /// Whether a majority of the voters could elect another leader, and has a reason to.
     fn expects_election(&self) -> bool {
         let run = &self.cluster.run;
-        let is_awake = |id: NodeId| {
-            let machine = run.world().machine(id);
-            machine.is_some_and(|machine| machine.process().is_some() && !machine.is_paused())
-        };
+        let awake = self
+            .cluster
+            .ids_where(|machine| machine.process().is_some() && !machine.is_paused());
         let has_majority = |node: NodeView<'_>| {
             let (from, network) = (node.id(), run.world().network());
             let reaches = |&to: &NodeId| {
-                is_awake(to) && network.state(Direction { from, to }) != LinkState::Cut
+                awake.contains(&to) && network.state(Direction { from, to }) != LinkState::Cut
             };
             let reachable = node.voters().voter_ids().filter(reaches);
-            is_awake(from) && 2 * reachable.count() > node.voters().len()
+            awake.contains(&from) && 2 * reachable.count() > node.voters().len()
         };
         let mut nodes = self.cluster.machines().filter_map(Machine::process);
         !run.active_process().is_some_and(has_majority) && nodes.any(has_majority)
@@ -158,7 +157,7 @@ impl Step<'_> {
                 cluster.run_until(Time::from_millis(500), has_entry);
                 8
             }
-            5 => return cluster.run_for(Time::from_millis(self.rng.range(100, 3_000))),
+            5 => return cluster.run_for(self.rng.millis(100..3_000)),
             _ => 12,
         };
         // Without any wait, the next step races with what the event has set off.
@@ -203,7 +202,7 @@ impl Step<'_> {
             let pair = Nodes::from_ids([id, companion]);
             NetworkAction::Split(vec![pair, Nodes::from_ids(others)])
         } else {
-            NetworkAction::Isolate(Nodes::single(id))
+            isolate(id)
         };
         self.cluster.inject(fault);
         Some(())
@@ -220,15 +219,15 @@ impl Step<'_> {
         if self.rng.chance(1, 4) {
             self.cluster.director.disable_restart(id);
         }
-        let (node, torn) = (Nodes::single(id), Some(self.rng.below(1_000_000)));
+        let torn = Some(self.rng.below(1_000_000));
         let can_lose_power = self.budget.lossy_node == Some(id);
         let fault = match self.rng.below(8) {
             0..4 if can_lose_power => {
-                ProcessAction::LoseUnsynced(node, PowerLoss { at: None, torn })
+                ProcessAction::LoseUnsynced(Nodes::single(id), PowerLoss { at: None, torn })
             }
-            0 | 4 => ProcessAction::Stop(node, None),
+            0 | 4 => stop(id),
             5 => ProcessAction::Crash(Nodes::all()),
-            _ => ProcessAction::Crash(node),
+            _ => crash(id),
         };
         self.cluster.inject(fault);
         // The next process is interrupted too, while it starts.
@@ -239,8 +238,7 @@ impl Step<'_> {
     }
 
     fn start(&mut self) -> Option<()> {
-        let mut down = self.cluster.ids();
-        down.retain(|id| !self.cluster.run.is_up(*id));
+        let down = self.cluster.stopped_ids();
         let id = *self.rng.pick(&down)?;
         self.cluster.allow_restart(id, Time::ZERO);
         Some(())
@@ -256,7 +254,7 @@ impl Step<'_> {
         if self.budget.lossy_node == Some(id) {
             return None;
         }
-        let operation = *self.rng.pick(&DISK_OPERATIONS)?;
+        let operation = self.rng.choose(&DISK_OPERATIONS);
         let (what, count) = if self.rng.chance(1, 2) {
             (Some((operation, "*".to_owned())), horizon / 4)
         } else {
@@ -289,29 +287,33 @@ impl Step<'_> {
 
     /// Whether the quorum survives the removal of any voter but the leader of two.
     fn may_remove_voters(&self) -> bool {
-        let has_its_disk = |key: &records::ReplicaKey| {
+        let has_its_disk = |key: records::ReplicaKey| {
             let machine = self.cluster.run.world().machine(key.id);
             let process = machine.and_then(Machine::last_process);
             process.is_some_and(|node| key.directory_id.is_none_or(|id| id == node.directory_id()))
         };
-        let voters = leader_voters(&self.cluster.run);
+        let leader = self.cluster.run.leading_process();
         self.budget.lossy_node.is_none()
-            && voters.is_some_and(|(voters, _)| voters.iter().all(has_its_disk))
+            && leader.is_some_and(|leader| leader.voters().voter_keys().all(has_its_disk))
     }
 
     fn change_voters(&mut self) -> Option<()> {
         let run = &self.cluster.run;
-        let (voters, is_dynamic) = leader_voters(run)?;
+        let mut quorum = Quorum::of(run)?;
         let mut requests = Vec::new();
-        if is_dynamic {
-            let mut candidates = non_voters(&self.cluster.ids(), &voters);
-            candidates.retain(|id| run.has_role(*id, ProcessRole::Controller));
-            requests.extend(candidates.into_iter().map(add_voter));
-            if voters.len() > 1 && self.may_remove_voters() {
-                let ids = voters.iter().map(|key| key.id);
+        if quorum.is_dynamic {
+            quorum
+                .non_voters
+                .retain(|id| run.has_role(*id, ProcessRole::Controller));
+            requests.extend(quorum.non_voters.into_iter().map(add_voter));
+            if quorum.voters.len() > 1 && self.may_remove_voters() {
                 // The leader of two must stay: see docs/findings/leader-of-two-removes-itself.md.
-                let removable = ids.filter(|id| voters.len() > 2 || Some(*id) != run.leader());
-                requests.extend(removable.map(remove_voter));
+                let removable = if quorum.voters.len() > 2 {
+                    quorum.voters
+                } else {
+                    quorum.followers
+                };
+                requests.extend(removable.into_iter().map(remove_voter));
             }
         } else if self.rng.chance(1, 4)
             && self
@@ -356,7 +358,7 @@ impl Step<'_> {
                 .find(|id| image.cluster().broker(*id).is_none());
             let kind = match missing {
                 _ if has_broker_processes => {
-                    *rng.pick(&MetadataRequests::KINDS_WITH_BROKER_PROCESSES)?
+                    rng.choose(&MetadataRequests::KINDS_WITH_BROKER_PROCESSES)
                 }
                 Some(id) if rng.chance(3, 4) => {
                     return Some(ClientAction::BrokerHeartbeat(id).into());
@@ -376,16 +378,16 @@ impl Step<'_> {
             return None;
         }
         if self.rng.chance(1, 4) {
-            for template in *self.rng.pick(SEQUENCES)? {
+            for template in self.rng.choose(SEQUENCES) {
                 self.cluster.act(expand_template(template, &mut self.rng));
                 self.cluster.run_for(REQUEST_INTERVAL);
             }
             return Some(());
         }
-        let life_cycle = *self.rng.pick(LIFE_CYCLES)?;
+        let life_cycle = self.rng.choose(LIFE_CYCLES);
         let groups = [life_cycle, life_cycle, BOUNDARY_REQUESTS, GUARD_REQUESTS];
-        let templates = pick(&mut self.rng, &groups);
-        self.send(|rng, _| Some(expand_template(rng.pick(templates)?, rng)))
+        let templates = self.rng.choose(&groups);
+        self.send(|rng, _| Some(expand_template(rng.choose(templates), rng)))
     }
 
     fn upgrade(&mut self) -> Option<()> {
@@ -394,8 +396,7 @@ impl Step<'_> {
         (release.base() < newest.base()).then(|| {
             self.cluster.director.set_next_release(id, newest);
             if self.cluster.run.is_up(id) {
-                self.cluster
-                    .act(ProcessAction::Stop(Nodes::single(id), None));
+                self.cluster.act(stop(id));
             }
         })
     }

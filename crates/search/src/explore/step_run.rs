@@ -1,26 +1,25 @@
 //! Step runs: a sequence of faults and requests that pick their nodes by role. The cluster draws its properties
 //! independently, so it has the combinations that no other run has.
 
-use crate::workload::{Cluster, ClusterShape};
-use determinism::{Rng, Time};
+use crate::workload::{Cluster, ClusterShape, Draw};
+use determinism::Rng;
 use itertools::Itertools;
+use releases::Rules;
 use releases::raft::RequestTracking;
-use releases::{Release, Rules};
 use scenario::action::Nodes;
 use scenario::condition::Fact;
 
 use super::admin::set_bootstrap_servers;
 use super::brokers::{BROKER_LIVENESS, SETTINGS as BROKER_SETTINGS};
-use super::liveness;
 use super::outcome::SeedOutcome;
 use super::step::{FaultBudget, Mix};
 
-pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
-    let mut rng = Rng::from_seed(seed).fork("steps");
-    let (mut cluster, shape) = start_cluster(shape, rules, &mut rng);
+pub(super) fn run_seed(shape: ClusterShape) -> SeedOutcome {
+    let mut rng = shape.rng("steps");
+    let (mut cluster, shape) = start_cluster(shape, &mut rng);
     let voters = &cluster.run.spec().controllers;
     let has_power_losses = voters.len() >= 3 && rng.chance(1, 4);
-    let releases = rules.iter().map(|rules| rules.release);
+    let releases = shape.explored_releases().into_iter();
     let budget = FaultBudget {
         lossy_node: rng.pick(voters).copied().filter(|_| has_power_losses),
         newest: releases
@@ -32,7 +31,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
         // Each step has its own stream, so it stays the same if a bug fix or another build changes an earlier one.
         mix.take_step(&mut cluster, &budget, Rng::from_seed(rng.next_u64()));
     }
-    cluster.director.end_faults(&cluster.run);
+    cluster.end_faults();
     let brokers = Nodes::from_ids(cluster.run.spec().brokers.clone());
     let recovered_in = cluster.await_controller().and_then(|recovered_in| {
         if !brokers.0.is_empty() {
@@ -41,29 +40,25 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
         Some(recovered_in)
     });
     let description = format!("{shape}; {count} steps that follow the roles");
-    liveness::finish_run(cluster, seed, description, recovered_in)
+    cluster.finish_run(shape.seed, description, recovered_in)
 }
 
-fn start_cluster(shape: ClusterShape, rules: &[Rules], rng: &mut Rng) -> (Cluster, ClusterShape) {
-    let releases: Vec<Release> = rules.iter().map(|rules| rules.release).collect();
+fn start_cluster(shape: ClusterShape, rng: &mut Rng) -> (Cluster, ClusterShape) {
+    let releases = shape.explored_releases();
     let observers = rng.below(4) / 2 + rng.below(4) / 3;
     let brokers = rng.below(8).saturating_sub(5);
     let (has_short_logs, is_quiet, is_pedantic) =
         (rng.chance(1, 3), rng.chance(1, 4), rng.chance(1, 2));
-    let mut shape = shape.with_random_chunk_sizes(rules);
-    if observers > 0 {
-        shape = shape.with_observers(observers, rules);
-    }
+    let mut shape = shape.with_random_chunk_sizes().with_observers(observers);
     if brokers > 0 {
         let newest = releases.iter().max_set_by_key(|release| release.base());
         let newest = newest.into_iter().copied().cycle();
-        let releases: Vec<Release> = newest.take(brokers as usize).collect();
         shape = shape
-            .with_brokers(&releases, false)
+            .with_brokers(newest.take(brokers as usize).collect(), false)
             .with_settings(&BROKER_SETTINGS);
     }
     if has_short_logs {
-        shape = shape.with_short_logs(rules);
+        shape = shape.with_short_logs();
     } else if is_quiet {
         // A log then ends with the record of the last request, and so can a snapshot.
         shape = shape.with_settings(&[
@@ -75,19 +70,20 @@ fn start_cluster(shape: ClusterShape, rules: &[Rules], rng: &mut Rng) -> (Cluste
     let has_lasting_bugs = |rules: &Rules| {
         rules.release.runs_on_jars() || rules.raft.request_tracking == RequestTracking::PerVoter
     };
-    if is_pedantic && !rules.iter().any(has_lasting_bugs) {
+    if is_pedantic && !shape.rules.iter().any(has_lasting_bugs) {
         // Most clusters would show some known bugs under the pedantic checks, so those are fixed unless they are injected.
         shape.bugs = shape.bugs.without_pedantic_bugs(&releases);
         shape.is_pedantic = true;
     }
     let mut cluster = shape.forked_cluster();
     set_bootstrap_servers(&mut cluster, rng);
-    cluster.start_all(|| Time::from_millis(rng.below(300)));
+    cluster.start_staggered(|| rng.millis(0..300));
     (cluster, shape)
 }
 
 #[cfg(test)]
 mod tests {
+    use releases::Release;
     use scenario::Command;
     use scenario::action::{Declaration, QuorumKind};
 
@@ -97,10 +93,9 @@ mod tests {
     fn a_run_on_3_7_is_never_pedantic() {
         let has_pedantic_run = |release: Release| {
             (1..=20).any(|seed| {
-                let rules = [release.rules()];
-                let shape = ClusterShape::plain(seed, QuorumKind::Static, 1, &rules[0]);
-                let (cluster, _) = start_cluster(shape, &rules, &mut Rng::from_seed(seed));
-                let script = cluster.into_script().0;
+                let shape = ClusterShape::new(seed, QuorumKind::Static, vec![release.rules()]);
+                let (cluster, _) = start_cluster(shape, &mut Rng::from_seed(seed));
+                let script = cluster.director.script;
                 script.contains(&Command::Declaration(Declaration::Pedantic))
             })
         };

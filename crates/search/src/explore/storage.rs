@@ -4,15 +4,14 @@ use determinism::{Rng, Time};
 use raft_log::batch::{BatchReader, read_batches};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
-use releases::Rules;
 use scenario::action::{ClientAction, DiskAction, TruncateTo};
 use scenario::condition::Fact;
 
 use super::disk_damage::{back_up, restore, run_temporarily};
-use super::liveness::{self, ALL_CATCH_UP};
+use super::liveness::ALL_CATCH_UP;
 use super::outcome::SeedOutcome;
 use super::situation_runner::lose_disk;
-use crate::workload::{Clients, Cluster, ClusterShape, file_on, leader_voters, parse_action, pick};
+use crate::workload::{Clients, Cluster, ClusterShape, Draw, file_on};
 
 /// Alternative snapshot and retention settings: snapshots by size, frequent snapshots by time, and rare snapshots.
 const SETTINGS: [[(&str, &str); 3]; 3] = [
@@ -47,12 +46,12 @@ const EPISODES: [(Episode, &str); 9] = [
     (idle, "rest"),
 ];
 
-pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
-    let mut rng = Rng::from_seed(seed).fork("storage");
-    let settings = rng.pick(&SETTINGS).expect("the list is not empty");
-    let shape = shape.with_settings(settings).with_random_chunk_sizes(rules);
+pub(super) fn run_seed(shape: ClusterShape) -> SeedOutcome {
+    let mut rng = shape.rng("storage");
+    let settings = rng.choose(&SETTINGS);
+    let shape = shape.with_settings(&settings).with_random_chunk_sizes();
     let mut cluster = shape.cluster();
-    cluster.start_all(|| Time::ZERO);
+    cluster.start_all();
     let mut description = format!("{shape}, {}={}", settings[0].0, settings[0].1);
     let mut recovered_in = cluster.await_controller();
     for number in 0..rng.range(2, 6) {
@@ -63,17 +62,18 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
             let clients = Clients::random(cluster.rng(&format!("clients {number}")));
             cluster.director.begin_clients(cluster.run.now(), clients);
         }
-        cluster.run_for(Time::from_millis(rng.range(2_000, 12_000)));
-        recovered_in = liveness::check_recovery(&mut cluster)
-            .and_then(|_| liveness::await_catch_up(&mut cluster))
+        cluster.run_for(rng.millis(2_000..12_000));
+        recovered_in = cluster
+            .check_recovery()
+            .and_then(|_| cluster.await_catch_up())
             .and_then(|_| {
-                let (episode, name) = rng.pick(&EPISODES)?;
+                let (episode, name) = rng.choose(&EPISODES);
                 description = format!("{description}; {name}");
                 episode(&mut cluster, &mut rng);
-                liveness::check_recovery(&mut cluster)
+                cluster.check_recovery()
             });
     }
-    liveness::finish_run(cluster, seed, description, recovered_in)
+    cluster.finish_run(shape.seed, description, recovered_in)
 }
 
 /// Advances a node's clock to trigger log cleaning, and sometimes crashes the node during the cleaning.
@@ -81,10 +81,10 @@ fn force_log_cleaning(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     let id = *rng.pick(&cluster.ids())?;
     if rng.chance(1, 2) {
         let crash = format!("crash {id} at operation {}", rng.range(1, 30));
-        cluster.act(parse_action(&crash));
+        cluster.command(&crash);
     }
-    let jump = pick(rng, &[61, 61, 8 * 86_400]);
-    cluster.act(parse_action(&format!("clock {id} forward {jump}s")));
+    let jump = rng.choose(&[61, 61, 8 * 86_400]);
+    cluster.command(&format!("clock {id} forward {jump}s"));
     cluster.run_for(Time::from_secs(2));
     Some(())
 }
@@ -92,7 +92,7 @@ fn force_log_cleaning(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
 fn restart(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     let id = *rng.pick(&cluster.ids())?;
     let verb = if rng.chance(1, 2) { "crash" } else { "stop" };
-    cluster.act(parse_action(&format!("{verb} {id}")));
+    cluster.command(&format!("{verb} {id}"));
     cluster.run_for(Time::from_secs(2));
     Some(())
 }
@@ -101,7 +101,7 @@ fn restart(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
 fn inject_errors(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     for _ in 0..rng.range(2, 10) {
         cluster.await_controller()?;
-        cluster.run_for(Time::from_millis(rng.range(500, 4_000)));
+        cluster.run_for(rng.millis(500..4_000));
         cluster.act(ClientAction::InjectException);
         cluster.run_for(Time::from_millis(100));
     }
@@ -117,11 +117,16 @@ fn idle(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
 /// Picks a follower whose data the other nodes can replace; `None` if there is no such follower.
 fn pick_redundant_follower(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
     cluster.eventually(Fact::Converged, ALL_CATCH_UP)?;
-    let has_original_disks = leader_voters(&cluster.run)?.0.iter().all(|voter| {
-        let process = cluster.machine(voter.id).process();
-        let actual = process.map(node::NodeView::directory_id);
-        voter.directory_id.is_none() || voter.directory_id == actual
-    });
+    let has_original_disks = cluster
+        .run
+        .leading_process()?
+        .voters()
+        .voter_keys()
+        .all(|voter| {
+            let process = cluster.machine(voter.id).process();
+            let actual = process.map(node::NodeView::directory_id);
+            voter.directory_id.is_none() || voter.directory_id == actual
+        });
     let followers = cluster.others(cluster.run.leader()?);
     rng.pick(&followers)
         .copied()
@@ -133,7 +138,7 @@ fn replace_disk(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     lose_disk(cluster, id);
     cluster.allow_restart(id, Time::from_secs(1));
     cluster.run_for(Time::from_secs(2));
-    liveness::await_catch_up(cluster).map(drop)
+    cluster.await_catch_up().map(drop)
 }
 
 /// Runs a follower on a damaged disk, and then restores the disk. The process may exit, but must not serve wrong metadata.
@@ -149,7 +154,7 @@ fn damage_files(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     cluster.act(restore(id));
     cluster.allow_restart(id, Time::from_millis(100));
     cluster.run_for(Time::from_secs(1));
-    liveness::await_catch_up(cluster).map(drop)
+    cluster.await_catch_up().map(drop)
 }
 
 /// The position of a byte within its batch. The end of the last readable batch counts as the start of another.

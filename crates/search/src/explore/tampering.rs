@@ -7,20 +7,19 @@ use engine::observer::log_reader;
 use itertools::Itertools;
 use raft_log::batch::BatchBuilder;
 use records::NodeId;
-use releases::Release;
-use scenario::action::{Nodes, ProcessAction, QuorumKind};
+use scenario::action::QuorumKind;
 use scenario::condition::Fact;
 use world::SimDisk;
 
-use crate::workload::{Cluster, ClusterShape};
+use crate::workload::{Cluster, ClusterShape, crash};
 
 const LOG_DIR: &str = "/data/__cluster_metadata-0";
 const FIRST_SEGMENT: &str = "/data/__cluster_metadata-0/00000000000000000000.log";
 
 fn running_cluster(seed: u64) -> Cluster {
-    let shape = ClusterShape::plain(seed, QuorumKind::Static, 3, &Release::V4_4_0.rules());
+    let shape = ClusterShape::plain(seed, QuorumKind::Static, 3);
     let mut cluster = shape.cluster();
-    cluster.start_all(|| Time::ZERO);
+    cluster.start_all();
     let elapsed = cluster.wait(Fact::Ready, Time::from_secs(12), None);
     assert!(elapsed.is_some());
     cluster.run_for(Time::from_secs(3));
@@ -108,16 +107,16 @@ fn a_diverged_image_is_reported() {
 
 /// Two controllers with about 2,400 no-op records, and a snapshot after every 500.
 fn long_running_cluster() -> Cluster {
-    let shape = ClusterShape::plain(1, QuorumKind::Static, 2, &Release::V4_4_0.rules());
+    let shape = ClusterShape::plain(1, QuorumKind::Static, 2);
     let shape = shape.with_settings(&[("metadata.log.max.snapshot.interval.ms", "250000")]);
     let mut cluster = shape.cluster();
-    cluster.start_all(|| Time::ZERO);
+    cluster.start_all();
     cluster.run_for(Time::from_secs(1_200));
     cluster
 }
 
 fn restart(cluster: &mut Cluster, id: NodeId) {
-    cluster.act(ProcessAction::Crash(Nodes::single(id)));
+    cluster.act(crash(id));
     cluster.run_for(Time::from_secs(10));
     assert!(cluster.run.is_up(id));
 }

@@ -60,49 +60,23 @@ fn selected_parameters_override_the_seed() {
     assert!(exploration.with_selection(impossible).is_err());
 }
 
-/// The seed must pass every check, and its scenario must repeat it. The system tests run more seeds and releases.
-fn assert_a_seed_passes_and_replays(profile: Profile) {
+/// The system tests run more seeds and releases.
+#[test]
+fn a_seed_of_every_profile_passes_and_replays() {
     let known = releases::KNOWN_BUGS
         .iter()
         .filter(|bug| bug.affects.contains(&Release::V4_4_0) && !bug.is_outside_fault_model());
     let (with, without) = (Vec::new(), known.map(|bug| bug.id.to_owned()).collect());
-    let outcome = first_seed(profile, BugOverrides { with, without });
-    assert_eq!(outcome.violations, [], "{profile}");
-    let last = outcome.script.last().unwrap().to_string();
-    assert!(last.starts_with("run until caught-up"), "{profile}: {last}");
-    let replay = replay(&outcome);
-    assert_eq!(replay.events, outcome.events, "{profile}");
-    assert_eq!(replay.simulated, outcome.simulated, "{profile}");
-}
-
-macro_rules! a_seed_passes_and_replays {
-    ($($test:ident: $profile:ident,)*) => {
-        $(#[test]
-        fn $test() {
-            assert_a_seed_passes_and_replays(Profile::$profile);
-        })*
-
-        #[test]
-        fn every_profile_has_a_test() {
-            let tested = [$(Profile::$profile),*];
-            assert!(Profile::all().all(|profile| tested.contains(&profile)));
-        }
-    };
-}
-
-a_seed_passes_and_replays! {
-    a_seed_of_bootstrap_passes_and_replays: Bootstrap,
-    a_seed_of_directories_passes_and_replays: Directories,
-    a_seed_of_setup_passes_and_replays: Setup,
-    a_seed_of_quorum_passes_and_replays: Quorum,
-    a_seed_of_membership_passes_and_replays: Membership,
-    a_seed_of_voters_passes_and_replays: Voters,
-    a_seed_of_brokers_passes_and_replays: Brokers,
-    a_seed_of_combined_passes_and_replays: Combined,
-    a_seed_of_admin_passes_and_replays: Admin,
-    a_seed_of_metadata_passes_and_replays: Metadata,
-    a_seed_of_limits_passes_and_replays: Limits,
-    a_seed_of_storage_passes_and_replays: Storage,
+    let bugs = BugOverrides { with, without };
+    for profile in Profile::all() {
+        let outcome = first_seed(profile, bugs.clone());
+        assert_eq!(outcome.violations, [], "{profile}");
+        let last = outcome.script.last().unwrap().to_string();
+        assert!(last.starts_with("run until caught-up"), "{profile}: {last}");
+        let replay = replay(&outcome);
+        assert_eq!(replay.events, outcome.events, "{profile}");
+        assert_eq!(replay.simulated, outcome.simulated, "{profile}");
+    }
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! A first start with the faults that random timing rarely gives: the storage tool is interrupted, and a container's start script runs
 //! it again. Then the first active controller loses its leadership before the bootstrap is committed, and leads again.
 
-use crate::workload::{Cluster, ClusterShape, parse_action};
+use crate::workload::{Cluster, ClusterShape, Draw};
 use determinism::{Rng, Time};
 use engine::run::Run;
 use records::NodeId;
@@ -9,8 +9,8 @@ use releases::{KnownBug, Release};
 use scenario::action::{DiskAction, Format, FormatVoters, ReformatPolicy};
 use scenario::condition::Fact;
 
+use super::maintenance;
 use super::outcome::SeedOutcome;
-use super::{liveness, maintenance};
 
 /// The number of operations with which the tool changes a directory, at most.
 const OPERATIONS_PER_DIRECTORY: u64 = 20;
@@ -18,8 +18,8 @@ const OPERATIONS_PER_DIRECTORY: u64 = 20;
 /// Long enough for a few elections. A run goes on if one has not ended by then.
 const ELECTION_TIME: Time = Time::from_secs(15);
 
-pub(super) fn run_seed(seed: u64, shape: &ClusterShape) -> SeedOutcome {
-    let mut rng = Rng::from_seed(seed).fork("troubled start steps");
+pub(super) fn run_seed(shape: &ClusterShape) -> SeedOutcome {
+    let mut rng = shape.rng("troubled start steps");
     let mut cluster = shape.cluster();
     let oldest = shape.oldest_release();
     // The previous tool leaves the states 1 and 2 of KIP-1170.
@@ -33,21 +33,17 @@ pub(super) fn run_seed(seed: u64, shape: &ClusterShape) -> SeedOutcome {
     // Up to 4.0, a process that has lost its records and leads again hits KAFKA-20839, which would hide other bugs.
     let has_bug = shape
         .releases()
-        .any(|(_, release)| KnownBug::KAFKA_20839.is_in(release));
+        .any(|release| KnownBug::KAFKA_20839.is_in(release));
     let keeps_process = rng.chance(if has_bug { 1 } else { 5 }, 6);
     lose_first_activation(&mut cluster, keeps_process, &mut rng);
-    let mut recovered_in = liveness::check_recovery(&mut cluster);
+    let mut recovered_in = cluster.check_recovery();
     if recovered_in.is_some() && shape.has_one_release() && rng.chance(1, 3) {
-        recovered_in = maintenance::run(&mut cluster, &mut rng)
-            .and_then(|()| liveness::check_recovery(&mut cluster));
+        recovered_in =
+            maintenance::run(&mut cluster, &mut rng).and_then(|()| cluster.check_recovery());
     }
     let description =
         format!("{shape}; the tool of {tool} is interrupted, and the first activation is lost");
-    liveness::finish_run(cluster, seed, description, recovered_in)
-}
-
-fn perform(cluster: &mut Cluster, line: &str) {
-    cluster.perform(parse_action(line));
+    cluster.finish_run(shape.seed, description, recovered_in)
 }
 
 /// Empties a disk, and runs the same command on it until one run has met no fault.
@@ -67,7 +63,7 @@ fn format_until_done(
     // After an older tool, a power loss would mostly end in UNSYNCED-BOOTSTRAP.
     let syncs_bootstrap = !KnownBug::UNSYNCED_BOOTSTRAP.is_in(tool);
     let kinds = if syncs_bootstrap { 4 } else { 2 };
-    perform(cluster, &format!("wipe {id}"));
+    cluster.perform_line(&format!("wipe {id}"));
     for _ in 0..rng.range(1, 3) {
         let point = format!("{id} at operation {}", rng.range(1, operations + 1));
         let fault = match rng.below(kinds) {
@@ -76,10 +72,10 @@ fn format_until_done(
             2 => format!("lose-unsynced {point}"),
             _ => format!("lose-unsynced {point} torn {}", rng.below(1_000)),
         };
-        perform(cluster, &fault);
+        cluster.perform_line(&fault);
         cluster.director.count_fault();
         cluster.perform(format.clone());
-        perform(cluster, &format!("disarm {id}"));
+        cluster.perform_line(&format!("disarm {id}"));
     }
     cluster.perform(format);
 }
@@ -89,35 +85,35 @@ fn lose_first_activation(cluster: &mut Cluster, keeps_process: bool, rng: &mut R
     cluster.director.count_fault();
     if let [id] = cluster.ids()[..] {
         // The first append is the leader change. An only voter stops leading only with its process.
-        let operation = rng.pick(&["append 2", "sync 2"])?;
-        perform(cluster, &format!("crash {id} at {operation} of *.log"));
-        cluster.start_all(|| Time::ZERO);
+        let operation = rng.choose(&["append 2", "sync 2"]);
+        cluster.perform_line(&format!("crash {id} at {operation} of *.log"));
+        cluster.start_all();
         cluster.run_for(Time::from_secs(3));
         return Some(());
     }
-    perform(cluster, "drop data-fetch-response");
-    cluster.start_all(|| Time::ZERO);
+    cluster.perform_line("drop data-fetch-response");
+    cluster.start_all();
     cluster.try_wait(Fact::Active(None), ELECTION_TIME);
     let first = cluster.run.leader()?;
     let others = cluster.others(first);
-    cluster.run_for(Time::from_millis(rng.range(1, 100)));
+    cluster.run_for(rng.millis(1..100));
     if others.len() > 1 && rng.chance(3, 4) {
         if !keeps_process {
             cluster.crash_without_restart(first);
-            cluster.allow_restart(first, Time::from_millis(rng.range(10, 1_000)));
+            cluster.allow_restart(first, rng.millis(10..1_000));
         }
         truncate_by_successor(cluster, first);
     } else {
         cluster.run_until(ELECTION_TIME, |run| !is_leader(run, first));
-        perform(cluster, "heal");
+        cluster.perform_line("heal");
     }
     for from in others {
         for to in cluster.others(from) {
-            perform(cluster, &format!("drop vote-request {from} to {to}"));
+            cluster.perform_line(&format!("drop vote-request {from} to {to}"));
         }
     }
     cluster.run_until(ELECTION_TIME, |run| is_leader(run, first));
-    cluster.run_for(Time::from_millis(rng.below(500)));
+    cluster.run_for(rng.millis(0..500));
     Some(())
 }
 
@@ -130,19 +126,19 @@ fn is_leader(run: &Run, id: NodeId) -> bool {
 /// The other controllers are stalled meanwhile, so they write no bootstrap of their own.
 fn truncate_by_successor(cluster: &mut Cluster, first: NodeId) -> Option<()> {
     let others = cluster.others(first);
-    perform(cluster, "heal");
-    perform(cluster, &format!("isolate {first}"));
+    cluster.perform_line("heal");
+    cluster.perform_line(&format!("isolate {first}"));
     for id in &others {
         let pause = format!("pause {id} controller for {ELECTION_TIME}");
-        perform(cluster, &pause);
+        cluster.perform_line(&pause);
     }
     let successor = |run: &Run| others.iter().copied().find(|id| is_leader(run, *id));
     cluster.run_until(ELECTION_TIME, |run| successor(run).is_some());
-    perform(cluster, "heal");
+    cluster.perform_line("heal");
     let id = successor(&cluster.run)?;
     let log_end = |run: &Run, id| run.world().machine(id)?.process()?.log_end();
     cluster.run_until(ELECTION_TIME, |run| log_end(run, first) == log_end(run, id));
     cluster.run_for(Time::from_millis(100));
-    perform(cluster, &format!("crash {id}"));
+    cluster.perform_line(&format!("crash {id}"));
     Some(())
 }

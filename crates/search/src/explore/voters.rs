@@ -2,28 +2,24 @@
 
 use determinism::{Rng, Time};
 use records::NodeId;
-use releases::Rules;
 use scenario::Action;
 use scenario::action::{ClientAction, MessageKind, NetworkAction, Nodes, ProcessAction};
 use scenario::condition::Fact;
 
 use super::admin::set_bootstrap_servers;
-use super::liveness;
 use super::outcome::SeedOutcome;
 use super::situation_runner::lose_disk;
 use crate::workload::{
-    Cluster, ClusterShape, add_voter, leader_voters, non_voters, parse_action, remove_voter,
+    Cluster, ClusterShape, Draw, Quorum, add_voter, crash, parse_action, remove_voter,
 };
 
 /// Ranges of fault durations in ms, chosen around the fetch timeout, the request timeout and the leader's check-quorum timeout.
 const FAULT_DURATIONS_MS: [(u64, u64); 4] =
     [(10, 200), (500, 1_500), (2_000, 2_900), (7_000, 9_000)];
 
-pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
-    let mut rng = Rng::from_seed(seed).fork("voters");
-    let mut shape = shape
-        .with_observers(1, rules)
-        .with_random_chunk_sizes(rules);
+pub(super) fn run_seed(shape: ClusterShape) -> SeedOutcome {
+    let mut rng = shape.rng("voters");
+    let mut shape = shape.with_observers(1).with_random_chunk_sizes();
     if rng.chance(1, 2) {
         shape = shape.with_settings(&[
             ("metadata.log.max.record.bytes.between.snapshots", "1"),
@@ -37,7 +33,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
             cluster.inject(crash_at_append(&Nodes::single(id)));
         }
     }
-    cluster.start_all(|| Time::ZERO);
+    cluster.start_all();
     let mut recovered_in = recover(&mut cluster, Time::from_secs(4));
     for _ in 0..rng.range(3, 6) {
         recovered_in = recovered_in.and_then(|_| change_voter_with_fault(&mut cluster, &mut rng));
@@ -45,7 +41,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     if shape.has_auto_join {
         recovered_in = recovered_in.and_then(|time| replace_a_disk(&mut cluster).map(|()| time));
     }
-    liveness::finish_run(cluster, seed, shape.to_string(), recovered_in)
+    cluster.finish_run(shape.seed, shape.to_string(), recovered_in)
 }
 
 fn crash_at_append(nodes: &Nodes) -> Action {
@@ -55,18 +51,17 @@ fn crash_at_append(nodes: &Nodes) -> Action {
 /// Ends all faults after `delay`, and waits for recovery. Returns the time until a controller was active; `None` on a timeout.
 fn recover(cluster: &mut Cluster, delay: Time) -> Option<Time> {
     cluster.run_for(delay);
-    cluster.director.end_faults(&cluster.run);
+    cluster.end_faults();
     let recovered_in = cluster.await_controller()?;
-    liveness::await_catch_up(cluster)?;
+    cluster.await_catch_up()?;
     cluster.await_controller()?;
     Some(recovered_in)
 }
 
 /// Gives a follower a new disk, unless the quorum needs it. With auto-join, it removes its old directory from the voters, and adds itself.
 fn replace_a_disk(cluster: &mut Cluster) -> Option<()> {
-    let (leader, (voters, _)) = (cluster.run.leader()?, leader_voters(&cluster.run)?);
-    let follower = voters.iter().map(|key| key.id).find(|id| *id != leader);
-    let Some(id) = follower.filter(|_| voters.len() >= 3) else {
+    let quorum = Quorum::of(&cluster.run)?;
+    let (3.., Some(&id)) = (quorum.voters.len(), quorum.followers.first()) else {
         return Some(());
     };
     // The fault model lets a voter lose its disk only while the others have all its records.
@@ -80,12 +75,16 @@ fn replace_a_disk(cluster: &mut Cluster) -> Option<()> {
 }
 
 fn change_voter_with_fault(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
-    let (leader, (voters, _)) = (cluster.run.leader()?, leader_voters(&cluster.run)?);
-    let mut followers: Vec<NodeId> = voters.iter().map(|key| key.id).collect();
-    followers.retain(|id| *id != leader);
+    let Quorum {
+        leader,
+        voters,
+        followers,
+        non_voters,
+        ..
+    } = Quorum::of(&cluster.run)?;
     let follower = rng.pick(&followers).copied().unwrap_or(leader);
     // Keep at least two voters: see docs/findings/leader-of-two-removes-itself.md.
-    let (changed_voter, request) = match rng.pick(&non_voters(&cluster.ids(), &voters)) {
+    let (changed_voter, request) = match rng.pick(&non_voters) {
         Some(id) if voters.len() < 3 || rng.chance(1, 3) => (*id, add_voter(*id)),
         _ if voters.len() < 3 => (leader, ClientAction::DescribeQuorum),
         _ if rng.chance(1, 2) => (leader, remove_voter(leader)),
@@ -113,11 +112,11 @@ fn change_voter_with_fault(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time>
         cluster.act_at(at, action);
     }
     cluster.director.count_fault();
-    let (min, max) = *rng.pick(&FAULT_DURATIONS_MS)?;
+    let (min, max) = rng.choose(&FAULT_DURATIONS_MS);
     let recovered_in = recover(cluster, Time::from_millis(60 + rng.range(min, max)))?;
     if rng.chance(1, 2) {
-        let restarted = *rng.pick(&[changed_voter, follower])?;
-        cluster.inject(ProcessAction::Crash(Nodes::single(restarted)));
+        let restarted = rng.choose(&[changed_voter, follower]);
+        cluster.inject(crash(restarted));
         return recover(cluster, Time::from_millis(100));
     }
     Some(recovered_in)

@@ -1,5 +1,4 @@
 use determinism::Time;
-use releases::Release;
 use scenario::Condition;
 use scenario::action::{Nodes, QuorumKind};
 use scenario::condition::Fact;
@@ -80,12 +79,10 @@ impl Workload {
 
     /// Runs one seed to its end, with `voters` controllers. [`Workload::Rig`] ignores `voters`.
     pub fn run(self, seed: u64, voters: u64) -> RunMetrics {
-        let shape = |voters| {
-            ClusterShape::plain(seed, QuorumKind::Dynamic, voters, &Release::V4_4_0.rules())
-        };
+        let shape = |voters| ClusterShape::plain(seed, QuorumKind::Dynamic, voters);
         let start_cluster = || {
             let mut cluster = shape(voters).forked_cluster();
-            cluster.start_all(|| Time::ZERO);
+            cluster.start_all();
             cluster
         };
         let idle = |length| {
@@ -104,7 +101,7 @@ impl Workload {
             Workload::Long => idle(Time::from_secs(36_000)),
             Workload::Rig => {
                 let run = |situation: Situation| {
-                    let voters = situation.default_sizes().first().copied().unwrap_or(3);
+                    let voters = situation.default_sizes()[0];
                     let shape = shape(voters).with_settings(&RAFT_SIMULATION_SETTINGS);
                     let mut cluster = shape.forked_cluster();
                     cluster.run.change_rules(|rules| {

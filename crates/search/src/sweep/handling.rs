@@ -13,9 +13,9 @@ use scenario::{Command, Condition, ExpectedOutcome, Span};
 
 use super::point::{DOWNTIME, Restart, after_step};
 use super::{Sweep, SweepPoint, SweepTrial};
-use crate::explore::LIVENESS_BOUND;
 use crate::failure::Failure;
 use crate::removable::Removable;
+use crate::workload::LIVENESS_BOUND;
 
 #[derive(Debug)]
 pub(super) struct Handling {
@@ -186,7 +186,7 @@ impl Sweep<'_> {
         let mut lines = self.scenario.lines.iter();
         lines.position(|line| {
             line.as_statement()
-                .is_some_and(|it| it.command.span == *span)
+                .is_some_and(|statement| statement.command.span == *span)
         })
     }
 
@@ -217,14 +217,14 @@ impl Sweep<'_> {
         };
         let missed = trial.overlaps.outages.iter().flatten().find(is_missed)?;
         let start = ProcessAction::Start(Nodes::single(missed.node), None);
-        Some(after_step(missed.step, Command::Action(start.into())))
+        Some(after_step(missed.step, start.into()))
     }
 
     fn command_at(&self, span: &Span) -> Option<&Command> {
-        let statements = self.scenario.all_statements().into_iter();
-        let mut commands = statements.map(|statement| &statement.command);
-        let command = commands.find(|command| !span.is_empty() && command.span == *span)?;
-        Some(&command.value)
+        let mut statements = self.scenario.all_statements().into_iter();
+        let statement =
+            statements.find(|statement| !span.is_empty() && statement.command.span == *span)?;
+        Some(&statement.command.value)
     }
 }
 

@@ -5,7 +5,7 @@
 
 use determinism::Time;
 use engine::judge::{Judgement, UnacknowledgedRequest};
-use engine::playback::{Options, run};
+use engine::playback::run;
 use scenario::action::{MessageKind, NetworkAction};
 use scenario::document::{ScenarioLine, Statement};
 use scenario::verbs::time::Timing;
@@ -13,7 +13,7 @@ use scenario::{Command, Scenario, Span};
 use world::ADMINISTRATOR;
 
 use super::point::{DOWNTIME, SweepPoint};
-use crate::InputFiles;
+use crate::inputs::ScenarioInputs;
 use crate::shrink::file_loader;
 use crate::timeouts::ALL_TIMEOUTS;
 
@@ -29,12 +29,12 @@ pub struct LostRequests {
 
 impl LostRequests {
     /// Removes from `judgement` the failures that follow from the requests that the injected faults `can_cost` their responses.
-    /// `fault_free` is the judgement of `scenario`, which has no such faults.
+    /// `fault_free` is the judgement of `inputs`, which have no such faults.
     pub(crate) fn excuse(
         judgement: &mut Judgement,
         can_cost: impl Fn(&UnacknowledgedRequest) -> bool,
-        (scenario, fault_free): (&Scenario, &Judgement),
-        (options, files): (&Options, &InputFiles),
+        inputs: ScenarioInputs<'_>,
+        fault_free: &Judgement,
     ) -> Self {
         let unacknowledged = judgement.unacknowledged_requests();
         let count = |requests: &[UnacknowledgedRequest], span| {
@@ -50,8 +50,12 @@ impl LostRequests {
         let requests: Vec<Span> = lost.map(|request| request.span.clone()).collect();
         let mut unjudged = Vec::new();
         if !requests.is_empty() && judgement.failed_lines().next().is_some() {
-            let lines = with_lost_requests(&scenario.lines, &requests);
-            let reference = run(&Scenario { lines }, options, &mut file_loader(files));
+            let lines = with_lost_requests(&inputs.scenario.lines, &requests);
+            let reference = run(
+                &Scenario { lines },
+                inputs.options,
+                &mut file_loader(inputs.files),
+            );
             let reference = reference.map_or_default(|outcome| outcome.judgement);
             unjudged = judgement.excuse_lost_requests(&requests, &reference);
         }

@@ -158,6 +158,6 @@ impl Planner {
             formatted: Some(ReformatPolicy::IgnoreFormatted),
             ..format.clone()
         });
-        vec![fault, after_step(step + 1, Command::Action(format.into()))]
+        vec![fault, after_step(step + 1, format.into())]
     }
 }

@@ -67,7 +67,7 @@ impl SweepPoint {
         let SweepPoint::Crash { node, .. } = self else {
             return None;
         };
-        let start = Command::Action(ProcessAction::Start(Nodes::single(*node), None).into());
+        let start = Command::from(ProcessAction::Start(Nodes::single(*node), None));
         match restart {
             Restart::Never => None,
             Restart::At(time) => Some(start.at(time)),

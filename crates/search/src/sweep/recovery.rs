@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use config::ProcessRole;
 use determinism::Time;
-use engine::playback::{InputFiles, Options, ScenarioOutcome};
+use engine::judge::Policy;
 use engine::run::{CrashOverlaps, Run};
 use engine::{Continuation, run_continued};
 use node::ExitReason;
@@ -13,12 +13,14 @@ use scenario::action::Nodes;
 use scenario::condition::Fact;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
-use scenario::{Condition, Problem, Scenario, Span};
+use scenario::{Condition, Problem, Span};
 use world::{Direction, LinkState, Machine};
 
-use crate::explore::{LIVENESS_BOUND, have_caught_up, nodes_or_all};
+use crate::explore::{have_caught_up, nodes_or_all};
+use crate::inputs::ScenarioInputs;
 use crate::shrink::file_loader;
 use crate::timeouts::{ALL_TIMEOUTS, detection_time};
+use crate::workload::LIVENESS_BOUND;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
@@ -80,23 +82,18 @@ pub(crate) struct Recovery {
 }
 
 impl Recovery {
-    /// Extends the fault-free run of `scenario`, and records which recovery stages it reaches.
-    pub(super) fn of(
-        scenario: &Scenario,
-        options: &Options,
-        files: &InputFiles,
-        fault_free: &ScenarioOutcome,
-    ) -> Result<Self, Problem> {
+    /// Extends the fault-free run of `inputs`, and records which recovery stages it reaches.
+    pub(super) fn of(inputs: ScenarioInputs<'_>, policy: &Policy) -> Result<Self, Problem> {
         let mut recovery = Recovery::default();
         let observe = |cluster: &mut Continuation<'_, '_, '_>| {
             recovery = Recovery::observe(cluster)?;
             Ok(())
         };
-        let statement_count = scenario.statements().count();
+        let statement_count = inputs.scenario.statements().count();
         let (extended_run, _) = run_continued(
-            scenario,
-            (options, &fault_free.judgement.policy),
-            &mut file_loader(files),
+            inputs.scenario,
+            (inputs.options, policy),
+            &mut file_loader(inputs.files),
             statement_count,
             &mut CrashOverlaps::default(),
             observe,

@@ -8,15 +8,15 @@ use scenario::verbs::time::Timing;
 use super::*;
 use crate::tests::run_text;
 
-fn sweep_of(scenario: &Scenario) -> Sweep<'_> {
+fn sweep_of(text: &str) -> Sweep<'static> {
+    let scenario = Box::leak(Box::new(parse(text).unwrap()));
     let files = Box::leak(Box::default());
     Sweep::accepting(scenario, files, &Options::default(), None).unwrap()
 }
 
 /// Sweeps the points of a scenario that `is_selected` chooses.
 fn trials(text: &str, is_selected: impl Fn(&SweepPoint) -> bool) -> Vec<(SweepPoint, SweepTrial)> {
-    let scenario = parse(text).unwrap();
-    let sweep = sweep_of(&scenario);
+    let sweep = sweep_of(text);
     assert_eq!(sweep.without.outcome, SweepOutcome::Passed, "{text}");
     let points = sweep.points.iter().filter(|point| is_selected(point));
     points
@@ -35,6 +35,11 @@ fn failures(trials: &[(SweepPoint, SweepTrial)]) -> Vec<String> {
 
 const SOLE_VOTER: &str =
     "version 5\nenvironment ideal\ncontrollers 1\nformat 1\nstart 1\nrun 1200ms\n";
+
+/// Whether a point follows the lines of [`SOLE_VOTER`].
+fn is_after_start(point: &SweepPoint) -> bool {
+    point.at() >= Time::from_millis(1_200)
+}
 
 #[test]
 fn a_lost_response_excuses_only_the_lines_that_depend_on_the_request() {
@@ -60,7 +65,7 @@ fn a_lost_response_excuses_only_the_lines_that_depend_on_the_request() {
         (format!("{request}\nrun 2s"), vec![]),
     ] {
         let text = format!("{SOLE_VOTER}{lines}\n");
-        let trials = trials(&text, |point| point.at() >= Time::from_millis(1_200));
+        let trials = trials(&text, is_after_start);
         assert_eq!(failures(&trials), [""; 0], "{text}");
         let lost = trials.iter().map(|(_, trial)| trial);
         let lost: Vec<_> = lost
@@ -81,7 +86,7 @@ fn a_lost_response_does_not_excuse_another_clause_of_the_same_line() {
     let text = format!(
         "{SOLE_VOTER}set-credential a SCRAM-SHA-256\nrun 3s\nexpect scram-user a and epoch 1\n"
     );
-    let trials = trials(&text, |point| point.at() >= Time::from_millis(1_200));
+    let trials = trials(&text, is_after_start);
     let lost = trials
         .iter()
         .filter(|(_, trial)| !trial.lost.requests.is_empty());
@@ -100,7 +105,7 @@ fn an_acknowledged_change_that_is_missing_fails() {
                  set-credential b SCRAM-SHA-256\nrun 3s\nexpect scram-user a and scram-user b\n";
     let sweep = |mutant: &str, end: &str| {
         let text = format!("version 5\nenvironment ideal\ncontrollers 1\n{mutant}\n{lines}{end}");
-        let trials = trials(&text, |point| point.at() >= Time::from_millis(1_200));
+        let trials = trials(&text, is_after_start);
         let outcomes = trials.into_iter().map(|(_, trial)| trial.run.outcome);
         outcomes
             .filter(SweepOutcome::is_failure)
@@ -134,8 +139,7 @@ fn the_restart_does_not_undo_a_later_stop_of_the_scenario() {
 fn a_crash_that_ends_a_wait_does_not_make_a_roll_skip_the_node() {
     let text = "version 5\nenvironment ideal\nseed 25\nrandom delays\ncontrollers 1\nbrokers 11\nrelease 4.3.1\nformat all\nstart all\n\
                 run until quiet within 20s\nroll all\n";
-    let scenario = parse(text).unwrap();
-    let sweep = sweep_of(&scenario);
+    let sweep = sweep_of(text);
     let is_target = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { node, number: 37, .. } if node.0 == 11);
     let trial = sweep.judge(sweep.points.iter().find(is_target).unwrap());
     assert!(matches!(trial.fault[1], Command::Timing(Timing::After(..))));
@@ -145,8 +149,7 @@ fn a_crash_that_ends_a_wait_does_not_make_a_roll_skip_the_node() {
 #[test]
 fn a_remove_command_is_not_a_crash_point() {
     let text = "release 4.3.1\ncontrollers 1\nstart-time 0s\nformat 1\nstart 1\nrun 1s\nstop 1\nremove 1:bootstrap.checkpoint\nstart 1\nrun 2s\n";
-    let scenario = parse(text).unwrap();
-    let sweep = sweep_of(&scenario);
+    let sweep = sweep_of(text);
     let crashes_at = |file: &str| {
         sweep.points.iter().any(|point| match point {
             SweepPoint::Crash { operation, .. } => operation.ends_with(file),
@@ -160,15 +163,13 @@ fn a_remove_command_is_not_a_crash_point() {
 #[test]
 fn a_sweep_accepts_a_scenario_with_a_scheduled_start() {
     let text = "controllers 1\nformat all\nat 1s start 1\nrun until working within 20s\n";
-    let scenario = parse(text).unwrap();
-    assert!(sweep_of(&scenario).points.len() > 30);
+    assert!(sweep_of(text).points.len() > 30);
 }
 
 #[test]
 fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
     let text = "environment ideal\nrelease 3.9.2\ncontrollers 1\nformat all\nstart all\nrun until ready within 20s\n";
-    let scenario = parse(text).unwrap();
-    let sweep = sweep_of(&scenario);
+    let sweep = sweep_of(text);
     let exits = |point: &&SweepPoint| matches!(&sweep.judge(point).run.outcome, SweepOutcome::Violated(failure) if failure.id == "EXIT-1");
     let fatal_points = sweep.points.iter().filter(exits);
     let fatal_points: Vec<String> = fatal_points.map(ToString::to_string).collect();
@@ -182,8 +183,7 @@ fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
 fn a_loss_hits_its_message_after_attempts_that_met_a_cut() {
     let text = "version 5\nenvironment lan\ncontrollers 1 2 3\nformat all\nstart all\nrun until stable\n\
                 isolate leader\nrun 800ms\nheal\nrun 1s\nisolate leader\nrun 800ms\nmend 1 2\nmend 1 3\nmend 2 3\nrun 1s\n";
-    let scenario = parse(text).unwrap();
-    let sweep = sweep_of(&scenario);
+    let sweep = sweep_of(text);
     let is_loss = |point: &&SweepPoint| matches!(point, SweepPoint::Loss { .. });
     let point = sweep.points.iter().rfind(is_loss).unwrap();
     let mut options = Options::default();

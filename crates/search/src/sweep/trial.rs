@@ -116,8 +116,8 @@ impl Sweep<'_> {
         let lost = LostRequests::excuse(
             judgement,
             |request| can_cost(point, self.start_time, request),
-            (self.scenario, &self.judgement),
-            (options, self.files),
+            ScenarioInputs::new(self.scenario, options, self.files),
+            &self.judgement,
         );
         outcome.failures = judgement.failed_lines().cloned().collect();
         let mut run = classify(judgement);

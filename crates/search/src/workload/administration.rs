@@ -4,12 +4,13 @@ use determinism::{Rng, Time};
 use engine::run::Run;
 use node::NodeView;
 use quorum_controller::request::Execution;
+use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions};
-use records::{NodeId, ReplicaKey};
 use releases::{Release, Rules};
 use scenario::action::{ClientAction, UpgradeType};
+use world::Machine;
 
-use crate::workload::{Faults, pick, random_execution, selector, update_feature};
+use crate::workload::{Draw, Faults, random_execution, selector, update_feature};
 
 /// A simulated administrator that takes random actions at random intervals.
 #[derive(Clone, Debug)]
@@ -33,7 +34,7 @@ impl Administration {
     /// An administrator who rolls to the releases of `rules`, and keeps enough voters for `faults`.
     pub(crate) fn random(mut rng: Rng, faults: &Faults, rules: &[Rules]) -> Self {
         Administration {
-            max_interval_ms: pick(&mut rng, &[800, 3_000]),
+            max_interval_ms: rng.choose(&[800, 3_000]),
             rng,
             min_voters: if faults.lossy_nodes.is_empty() { 2 } else { 3 },
             releases: rules.iter().map(|rules| rules.release).collect(),
@@ -41,15 +42,15 @@ impl Administration {
     }
 
     /// Returns the action to take now (`None` if none is possible), and the delay until the next action.
-    pub(crate) fn next(&mut self, run: &Run, ids: &[NodeId]) -> (Option<AdminAction>, Time) {
-        let actions = self.possible_actions(run, ids);
-        let delay_ms = self.rng.range(20, self.max_interval_ms);
+    pub(crate) fn next(&mut self, run: &Run) -> (Option<AdminAction>, Time) {
+        let actions = self.possible_actions(run);
+        let delay = self.rng.millis(20..self.max_interval_ms);
         let action = if self.rng.chance(1, 4) {
             self.random_feature_update(run)
         } else {
             self.rng.pick(&actions).cloned()
         };
-        (action, Time::from_millis(delay_ms))
+        (action, delay)
     }
 
     /// Generates an update of a random feature, which the controller may reject. `None` if there is no leader.
@@ -73,33 +74,32 @@ impl Administration {
     }
 
     /// The actions that are possible now from the leader's point of view; empty if there is no leader.
-    fn possible_actions(&self, run: &Run, ids: &[NodeId]) -> Vec<AdminAction> {
-        let Some((voters, is_dynamic)) = leader_voters(run) else {
+    fn possible_actions(&self, run: &Run) -> Vec<AdminAction> {
+        let (Some(quorum), Some(leader)) = (Quorum::of(run), run.leading_process()) else {
             return Vec::new();
         };
-        let mut actions = Vec::new();
-        if is_dynamic {
-            let observers = non_voters(ids, &voters).into_iter();
-            actions.extend(observers.map(|id| AdminAction::Request(add_voter(id))));
-            if voters.len() > self.min_voters {
-                let removals = voters.iter().map(|voter| remove_voter(voter.id));
-                actions.extend(removals.map(AdminAction::Request));
+        let mut requests = Vec::new();
+        if quorum.is_dynamic {
+            requests.extend(quorum.non_voters.into_iter().map(add_voter));
+            if quorum.voters.len() > self.min_voters {
+                requests.extend(quorum.voters.into_iter().map(remove_voter));
             }
         } else {
-            let request = upgrade_request(KRAFT_VERSION, "1", Execution::Apply);
-            actions.push(AdminAction::Request(request));
+            requests.push(upgrade_request(KRAFT_VERSION, "1", Execution::Apply));
         }
-        let (leader, mut compatible) = (run.leading_process(), self.releases.clone());
-        compatible
-            .retain(|release| leader.is_some_and(|leader| is_compatible(*release, leader, run)));
-        for id in ids {
-            let machine = run.world().machine(*id);
-            let current = machine.map(|machine| machine.rules().release);
-            let mut others = compatible.iter().copied();
-            let other = others.find(|other| Some(*other) != current);
-            actions.extend(other.map(|other| AdminAction::ChangeRelease(*id, other)));
-        }
-        actions
+        let mut compatible = self.releases.clone();
+        compatible.retain(|release| is_compatible(*release, leader, run));
+        let changes = run.world().machines().filter_map(|machine| {
+            let other = compatible
+                .iter()
+                .find(|other| **other != machine.rules().release)?;
+            Some(AdminAction::ChangeRelease(machine.id(), *other))
+        });
+        requests
+            .into_iter()
+            .map(AdminAction::Request)
+            .chain(changes)
+            .collect()
     }
 }
 
@@ -148,15 +148,31 @@ pub fn remove_voter(id: NodeId) -> ClientAction {
     }
 }
 
-/// The voters according to the leader, and whether the quorum is dynamic; `None` if there is no leader.
-pub fn leader_voters(run: &Run) -> Option<(Vec<ReplicaKey>, bool)> {
-    let leader = run.leading_process()?;
-    let voters = leader.voters().voter_keys().collect();
-    Some((voters, leader.log_kraft_version() > 0))
+/// The nodes of a cluster, as its leader sees them.
+pub(crate) struct Quorum {
+    /// It can have removed itself from the voters.
+    pub(crate) leader: NodeId,
+    pub(crate) voters: Vec<NodeId>,
+    /// The voters other than the leader.
+    pub(crate) followers: Vec<NodeId>,
+    pub(crate) non_voters: Vec<NodeId>,
+    pub(crate) is_dynamic: bool,
 }
 
-/// The `ids` that are not among `voters`.
-pub fn non_voters(ids: &[NodeId], voters: &[ReplicaKey]) -> Vec<NodeId> {
-    let is_observer = |id: &NodeId| voters.iter().all(|voter| voter.id != *id);
-    ids.iter().copied().filter(is_observer).collect()
+impl Quorum {
+    /// `None` if there is no leader.
+    pub(crate) fn of(run: &Run) -> Option<Self> {
+        let leader = run.leading_process()?;
+        let voters = || leader.voters().voter_ids();
+        let ids = run.world().machines().map(Machine::id);
+        Some(Quorum {
+            leader: leader.id(),
+            voters: voters().collect(),
+            followers: voters().filter(|id| *id != leader.id()).collect(),
+            non_voters: ids
+                .filter(|id| leader.voters().voter(*id).is_none())
+                .collect(),
+            is_dynamic: leader.log_kraft_version() > 0,
+        })
+    }
 }

@@ -7,7 +7,7 @@ use scenario::Spanned;
 use scenario::action::ClientAction;
 
 use crate::workload::requests::any_request;
-use crate::workload::{pick, selector};
+use crate::workload::{Draw, selector};
 
 /// Brokers without a simulated process. They only register and send heartbeats.
 const BROKERS: [NodeId; 2] = [NodeId(101), NodeId(102)];
@@ -30,7 +30,7 @@ impl Clients {
     /// Clients whose pace `rng` decides.
     pub(crate) fn random(mut rng: Rng) -> Self {
         Clients {
-            max_interval_ms: pick(&mut rng, &[300, 2_000]),
+            max_interval_ms: rng.choose(&[300, 2_000]),
             topic_count: 0,
             injects_exceptions: rng.chance(1, 4),
             is_unrestricted: false,
@@ -41,34 +41,33 @@ impl Clients {
     /// Clients that also change voters and features, and send requests that must be refused.
     pub(crate) fn unrestricted(mut rng: Rng) -> Self {
         Clients {
-            max_interval_ms: pick(&mut rng, &[60, 400, 2_000]),
+            max_interval_ms: rng.choose(&[60, 400, 2_000]),
             is_unrestricted: true,
             ..Clients::random(rng)
         }
     }
 
     /// For one voter change in three, returns a short delay after which to inject a fault on the leader, to interrupt the change.
-    pub(crate) fn fault_delay(&mut self, request: Option<&ClientAction>) -> Option<Time> {
+    pub(crate) fn fault_delay(&mut self, request: &ClientAction) -> Option<Time> {
         let changes_voters = matches!(
             request,
-            Some(ClientAction::AddVoter(_) | ClientAction::RemoveVoter { .. })
+            ClientAction::AddVoter(_) | ClientAction::RemoveVoter { .. }
         );
         (changes_voters && self.rng.chance(1, 3))
             .then(|| Time::from_micros(self.rng.range(3_000, 30_000)))
     }
 
     /// The request to send now (`None` if none is possible), and the time until the next one.
-    pub(crate) fn next(&mut self, run: &Run, ids: &[NodeId]) -> (Option<ClientAction>, Time) {
-        let delay = Time::from_millis(self.rng.range(20, self.max_interval_ms));
+    pub(crate) fn next(&mut self, run: &Run) -> (Option<ClientAction>, Time) {
+        let delay = self.rng.millis(20..self.max_interval_ms);
         if self.is_unrestricted {
             return (any_request(&mut self.rng, run), delay);
         }
         let fenced_broker = BROKERS.into_iter().find(|id| !is_unfenced(run, *id));
         let request = match self.rng.below(12) {
-            0..=3 => Some(ClientAction::DescribeFeatures(selector(pick(
-                &mut self.rng,
-                ids,
-            )))),
+            0..=3 => Some(ClientAction::DescribeFeatures(selector(
+                self.rng.choose(&run.spec().nodes()),
+            ))),
             0..=7 if fenced_broker.is_some() => fenced_broker.map(ClientAction::BrokerHeartbeat),
             4..=6 => {
                 self.topic_count += 1;
@@ -83,7 +82,7 @@ impl Clients {
             }
             _ => self.pick_topic().map(|topic| ClientAction::SetTopicConfig {
                 topic,
-                key: pick(&mut self.rng, &CONFIGS).into(),
+                key: self.rng.choose(&CONFIGS).into(),
                 value: Spanned::unspanned(self.rng.range(1, 3).to_string()),
             }),
         };

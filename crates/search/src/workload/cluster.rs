@@ -5,15 +5,17 @@ use engine::run::Run;
 use invariants::Skip;
 use records::NodeId;
 use releases::Release;
-use scenario::action::{Action, Declaration, Nodes, ProcessAction};
+use scenario::action::{Action, Declaration};
 use scenario::condition::Fact;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::{ElseInvariant, Timing};
 use scenario::{Command, Condition, Spanned};
 use world::Machine;
 
+use crate::workload::commands::{crash, parse_action};
 use crate::workload::custom_invariant::BoxedInvariant;
 use crate::workload::director::{Director, Supervision};
+use crate::workload::faults::Faults;
 
 /// The invariant that is violated if the cluster does not recover in time.
 pub const CLUSTER_RECOVERS: &str = "LIVE-1";
@@ -56,7 +58,7 @@ impl Cluster {
     }
 
     pub fn ids(&self) -> Vec<NodeId> {
-        self.run.world().machines().map(Machine::id).collect()
+        self.machines().map(Machine::id).collect()
     }
 
     pub fn machines(&self) -> impl Iterator<Item = &Machine> {
@@ -68,11 +70,20 @@ impl Cluster {
         self.run.world().fork_rng(label)
     }
 
+    /// The ids of the nodes that match.
+    pub fn ids_where(&self, is_match: impl Fn(&Machine) -> bool) -> Vec<NodeId> {
+        let machines = self.machines().filter(|machine| is_match(machine));
+        machines.map(Machine::id).collect()
+    }
+
+    /// The ids of the nodes without a process.
+    pub fn stopped_ids(&self) -> Vec<NodeId> {
+        self.ids_where(|machine| machine.process().is_none())
+    }
+
     /// The ids of all nodes but one.
     pub fn others(&self, excluded: NodeId) -> Vec<NodeId> {
-        let mut ids = self.ids();
-        ids.retain(|id| *id != excluded);
-        ids
+        self.ids_where(|machine| machine.id() != excluded)
     }
 
     /// The machine of a node, which must be in the cluster.
@@ -193,6 +204,11 @@ impl Cluster {
         self.director.act_at(self.run.now(), action);
     }
 
+    /// Like [`Self::act`], for the action of a built-in scenario line.
+    pub(crate) fn command(&mut self, line: &str) {
+        self.act(parse_action(line));
+    }
+
     /// Like [`Self::act`], for an action that counts as a fault.
     pub(crate) fn inject(&mut self, fault: impl Into<Action>) {
         self.director.count_fault();
@@ -217,8 +233,13 @@ impl Cluster {
         self.record(declaration);
     }
 
+    /// Starts all nodes at once.
+    pub(crate) fn start_all(&mut self) {
+        self.start_staggered(|| Time::ZERO);
+    }
+
     /// Starts all nodes, each after its own delay.
-    pub fn start_all(&mut self, mut start_delay: impl FnMut() -> Time) {
+    pub(crate) fn start_staggered(&mut self, mut start_delay: impl FnMut() -> Time) {
         if let Some(time) = self.time_before_start.take() {
             self.run_for(time);
         }
@@ -227,10 +248,21 @@ impl Cluster {
         }
     }
 
+    /// Begins to inject these faults, and advances time by `duration`. They go on afterwards.
+    pub(crate) fn run_with_faults(&mut self, faults: Faults, duration: Time) {
+        self.director.begin_faults(self.run.now(), faults);
+        self.run_for(duration);
+    }
+
+    /// See [`Director::end_faults`].
+    pub fn end_faults(&mut self) {
+        self.director.end_faults(&self.run);
+    }
+
     /// Crashes a process, and keeps the director from restarting it.
     pub fn crash_without_restart(&mut self, id: NodeId) {
         self.director.disable_restart(id);
-        self.act(ProcessAction::Crash(Nodes::single(id)));
+        self.act(crash(id));
     }
 
     /// Lets the director start the node again after a delay.
@@ -259,8 +291,7 @@ impl Cluster {
 
     /// Records that a check could not be made because of the nodes that match, and returns whether there are any.
     pub fn skip_if_any(&mut self, skip: Skip, is_match: impl Fn(&Machine) -> bool) -> bool {
-        let mut nodes = self.ids();
-        nodes.retain(|id| is_match(self.machine(*id)));
+        let nodes = self.ids_where(is_match);
         self.skip_nodes(skip, nodes.iter().copied());
         !nodes.is_empty()
     }

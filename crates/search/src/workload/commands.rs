@@ -1,14 +1,52 @@
 //! Constructors for the scenario commands that generated runs use.
 
-use determinism::Rng;
+use std::ops::Range;
+
+use determinism::{Rng, Time};
 use quorum_controller::request::Execution;
 use records::NodeId;
-use scenario::action::{ClientAction, Declaration, FileRef, NodeSelector, UpgradeType};
+use scenario::action::{
+    ClientAction, Declaration, FileRef, LinkEnds, NetworkAction, NodeSelector, Nodes,
+    ProcessAction, UpgradeType,
+};
 use scenario::{Action, Command, Spanned, parse_command};
 
-/// A random one of `choices`, which must not be empty.
-pub fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
-    *rng.pick(choices).expect("no list of choices is empty")
+/// The random draws that generated runs need, beyond those of [`Rng`].
+pub trait Draw {
+    /// A random one of `choices`, which must not be empty.
+    fn choose<T: Copy>(&mut self, choices: &[T]) -> T;
+
+    /// A time in this range of milliseconds.
+    fn millis(&mut self, range: Range<u64>) -> Time;
+}
+
+impl Draw for Rng {
+    fn choose<T: Copy>(&mut self, choices: &[T]) -> T {
+        *self.pick(choices).expect("no list of choices is empty")
+    }
+
+    fn millis(&mut self, range: Range<u64>) -> Time {
+        Time::from_millis(self.range(range.start, range.end))
+    }
+}
+
+/// Kills the process of a node.
+pub fn crash(id: NodeId) -> ProcessAction {
+    ProcessAction::Crash(Nodes::single(id))
+}
+
+/// A clean shutdown, with the default time limit.
+pub(crate) fn stop(id: NodeId) -> ProcessAction {
+    ProcessAction::Stop(Nodes::single(id), None)
+}
+
+pub(crate) fn isolate(id: NodeId) -> NetworkAction {
+    NetworkAction::Isolate(Nodes::single(id))
+}
+
+pub(crate) fn link(from: NodeId, to: NodeId) -> LinkEnds {
+    let (from, to) = (selector(from), selector(to));
+    LinkEnds { from, to }
 }
 
 /// A file below the metadata log directory of a node.

@@ -10,6 +10,7 @@ use scenario::action::{ClockChange, MachineAction, NetworkAction, Nodes, Process
 use scenario::{Action, Command, Problem};
 use world::{DiskState, DownReason, Machine};
 
+use crate::workload::Draw;
 use crate::workload::administration::{AdminAction, Administration};
 use crate::workload::clients::Clients;
 use crate::workload::fault_effects::FaultEffects;
@@ -23,8 +24,10 @@ enum Task {
     /// Inject a fault on a random node, and schedule the next such task.
     Fault,
     FaultOn(NodeId),
-    Administer,
-    ClientRequest,
+    /// Take one action of this administrator, and schedule the next.
+    Administer(Administration),
+    /// Send one request of these clients, and schedule the next.
+    ClientRequest(Clients),
 }
 
 /// The epoch in which a process leads, and the epoch in which its controller is active.
@@ -52,22 +55,20 @@ pub enum Supervision {
 pub struct Director {
     /// All nodes, with the release of their next processes.
     nodes: BTreeMap<NodeId, Release>,
-    supervision: Supervision,
+    pub supervision: Supervision,
     restart_disabled: BTreeSet<NodeId>,
     faults: Option<Faults>,
-    administration: Option<Administration>,
-    clients: Option<Clients>,
     tasks: BTreeMap<(Time, u64), Task>,
     task_sequence: u64,
     pending_starts: BTreeSet<NodeId>,
     leaderships: BTreeMap<NodeId, Leadership>,
     restart_rng: Rng,
     /// How long a process stays down while fault injection is off.
-    restart_delay: Time,
+    pub(crate) restart_delay: Time,
     /// The recorded commands, from the declarations on.
-    pub(crate) script: Vec<Command>,
+    pub script: Vec<Command>,
     fault_count: u64,
-    fault_effects: FaultEffects,
+    pub fault_effects: FaultEffects,
     /// Number of journal entries that were already read.
     journal_position: usize,
 }
@@ -84,8 +85,6 @@ impl Director {
             supervision,
             restart_disabled: BTreeSet::new(),
             faults: None,
-            administration: None,
-            clients: None,
             tasks: BTreeMap::new(),
             task_sequence: 0,
             pending_starts: BTreeSet::new(),
@@ -147,15 +146,6 @@ impl Director {
         self.nodes.get(&id).copied()
     }
 
-    pub fn fault_effects(&self) -> &FaultEffects {
-        &self.fault_effects
-    }
-
-    /// Sets which processes are restarted from now on.
-    pub fn set_supervision(&mut self, supervision: Supervision) {
-        self.supervision = supervision;
-    }
-
     /// Allows the supervisor to start a node again, and schedules a start.
     pub fn allow_restart(&mut self, at: Time, id: NodeId) {
         self.restart_disabled.remove(&id);
@@ -189,22 +179,15 @@ impl Director {
 
     /// Sends admin requests from `now` on.
     pub(crate) fn begin_administration(&mut self, now: Time, administration: Administration) {
-        self.administration = Some(administration);
-        self.schedule(now, Task::Administer);
+        self.schedule(now, Task::Administer(administration));
     }
 
     /// Sends client requests from `now` on.
     pub(crate) fn begin_clients(&mut self, now: Time, clients: Clients) {
-        self.clients = Some(clients);
-        self.schedule(now, Task::ClientRequest);
+        self.schedule(now, Task::ClientRequest(clients));
     }
 
-    /// Sets the time from the exit of a process to its restart.
-    pub fn set_restart_delay(&mut self, delay: Time) {
-        self.restart_delay = delay;
-    }
-
-    /// Hashes the state that determines later actions. Omits the random generators of faults, admin actions and clients.
+    /// Hashes the state that determines later actions. Omits the random generator of faults.
     pub fn fingerprint(&self, fingerprint: &mut Fingerprint) {
         fingerprint.add(&(&self.nodes, &self.restart_disabled, &self.pending_starts));
         for ((at, _), task) in &self.tasks {
@@ -216,8 +199,6 @@ impl Director {
     pub fn end_faults(&mut self, run: &Run) {
         let now = run.now();
         self.faults = None;
-        self.administration = None;
-        self.clients = None;
         self.restart_disabled.clear();
         self.tasks.retain(|_, task| matches!(task, Task::Start(_)));
         self.act_at(now, NetworkAction::Heal);
@@ -284,36 +265,28 @@ impl Director {
         }
     }
 
-    fn administer(&mut self, run: &Run) {
-        let ids = self.ids();
-        let Some(administration) = &mut self.administration else {
-            return;
-        };
-        let (action, delay) = administration.next(run, &ids);
+    fn administer(&mut self, run: &Run, mut administration: Administration) {
+        let (action, delay) = administration.next(run);
         let now = run.now();
         match action {
             Some(AdminAction::Request(request)) => self.act_at(now, request),
             Some(AdminAction::ChangeRelease(id, release)) => self.set_next_release(id, release),
             None => {}
         }
-        self.schedule(now + delay, Task::Administer);
+        self.schedule(now + delay, Task::Administer(administration));
     }
 
-    fn send_client_request(&mut self, run: &Run) {
-        let ids = self.ids();
-        let Some(clients) = &mut self.clients else {
-            return;
-        };
-        let (request, delay) = clients.next(run, &ids);
+    fn send_client_request(&mut self, run: &Run, mut clients: Clients) {
+        let (request, delay) = clients.next(run);
         let now = run.now();
-        let fault_delay = clients.fault_delay(request.as_ref());
         if let Some(request) = request {
+            let fault_delay = clients.fault_delay(&request);
             self.act_at(now, request);
+            if let (Some(after), Some(leader)) = (fault_delay, run.leader()) {
+                self.schedule(now + after, Task::FaultOn(leader));
+            }
         }
-        if let (Some(after), Some(leader)) = (fault_delay, run.leader()) {
-            self.schedule(now + after, Task::FaultOn(leader));
-        }
-        self.schedule(now + delay, Task::ClientRequest);
+        self.schedule(now + delay, Task::ClientRequest(clients));
     }
 
     /// Checks a node after an event: injects a fault if the node has just become leader or active, and restarts a process that has exited.
@@ -366,7 +339,7 @@ impl Director {
 
     fn next_restart_delay(&mut self) -> Time {
         if self.faults.is_some() {
-            Time::from_millis(self.restart_rng.range(50, 3_000))
+            self.restart_rng.millis(50..3_000)
         } else {
             self.restart_delay
         }
@@ -404,8 +377,8 @@ impl Agent for Director {
                 }
             }
             Task::FaultOn(id) => self.inject_fault(run, id),
-            Task::Administer => self.administer(run),
-            Task::ClientRequest => self.send_client_request(run),
+            Task::Administer(administration) => self.administer(run, administration),
+            Task::ClientRequest(clients) => self.send_client_request(run, clients),
         }
         Ok(())
     }

@@ -4,8 +4,8 @@ use std::fmt;
 use determinism::{Rng, Time};
 use records::NodeId;
 
+use crate::workload::Draw;
 use crate::workload::fault::{Fault, PROFILE_KINDS, names};
-use crate::workload::pick;
 
 /// When faults happen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,7 +68,7 @@ impl Faults {
             let minority = ids.len().saturating_sub(1) / 2;
             faults.lossy_nodes.extend(&ids[..minority]);
         }
-        faults.max_interval_ms = pick(&mut faults.rng, &[300, 1_500, 4_000]);
+        faults.max_interval_ms = faults.rng.choose(&[300, 1_500, 4_000]);
         if timing == FaultTiming::AfterElections && faults.rng.chance(3, 4) {
             faults.timing = timing;
         }
@@ -148,8 +148,8 @@ impl Faults {
 
     /// Returns the delay until the next fault, and the node on which to inject a fault now.
     pub(crate) fn next(&mut self, ids: &[NodeId]) -> (Time, Option<NodeId>) {
-        let delay_ms = self.rng.range(20, self.max_interval_ms);
-        (Time::from_millis(delay_ms), self.rng.pick(ids).copied())
+        let delay = self.rng.millis(20..self.max_interval_ms);
+        (delay, self.rng.pick(ids).copied())
     }
 
     /// Picks the delay of a fault on a node that has just become leader or active; `None` if no fault is to be injected.

@@ -15,7 +15,7 @@ use world::{DiskState, Machine};
 
 use crate::workload::fault::Fault;
 use crate::workload::faults::{FaultContract, Faults};
-use crate::workload::{pick, selector};
+use crate::workload::{Draw, isolate, link, selector};
 
 /// A random crash happens within this number of disk operations. The first start of a node performs about forty.
 const MAX_DISK_OPS: u64 = 60;
@@ -122,7 +122,7 @@ fn random_thread(run: &Run, id: NodeId, rng: &mut Rng) -> PausedThread {
 pub fn random_thread_pause(run: &Run, id: NodeId, rng: &mut Rng) -> Option<ProcessAction> {
     let thread = random_thread(run, id, rng);
     let longest_ms = if rng.chance(1, 2) { 3_000 } else { 20_000 };
-    let length = Time::from_millis(rng.range(100, longest_ms));
+    let length = rng.millis(100..longest_ms);
     run.is_up(id)
         .then(|| ProcessAction::PauseThread(Nodes::single(id), thread, length))
 }
@@ -131,7 +131,7 @@ impl FaultParams {
     fn random(run: &Run, ids: &[NodeId], id: NodeId, risk: UnsyncedRisk, rng: &mut Rng) -> Self {
         let others: Vec<NodeId> = ids.iter().copied().filter(|other| *other != id).collect();
         let other = rng.pick(&others).copied();
-        let length = Time::from_millis(rng.range(100, 6_000));
+        let length = rng.millis(100..6_000);
         let (variant, magnitude) = (rng.below(6), rng.below(MAX_DISK_OPS));
         let has_voter_records =
             |machine: &Machine| machine.rules().raft.voter_records != VoterRecords::Unsupported;
@@ -220,30 +220,29 @@ impl FaultParams {
 
     /// Makes the disk slow, full or read-only. With [`UnsyncedRisk::PowerLoss`] only slow: a failed append leaves unsynced batches.
     fn disk_fault(&self, kind: Fault) -> Option<FaultActions> {
-        let disk = |state| Action::from(MachineAction::Disk(Nodes::single(self.id), state));
+        let disk = |state| MachineAction::Disk(Nodes::single(self.id), state);
         let state = match kind {
             Fault::SlowDisk => DiskState::Slow(Time::from_millis(1 + self.magnitude)),
             _ if self.risk == UnsyncedRisk::PowerLoss => return None,
             _ if self.coin_flip => DiskState::Full,
             _ => DiskState::ReadOnly,
         };
-        Some((vec![disk(state)], vec![disk(DiskState::Healthy)]))
+        Some(lasting(disk(state), disk(DiskState::Healthy)))
     }
 
     /// Makes the clock jump or drift. Returns `None` instead of setting back a clock that is still behind, which would delay recovery.
     fn clock_fault(&self, machine: &Machine, now: Time, rng: &mut Rng) -> Option<FaultActions> {
-        let clock = |change| Action::from(MachineAction::Clock(Nodes::single(self.id), change));
+        let clock = |change| MachineAction::Clock(Nodes::single(self.id), change);
         let jump = |max_ms| Time::from_millis(1 + self.magnitude * max_ms / MAX_DISK_OPS);
-        let drift = Time::from_millis(1 + rng.below(50));
-        let (change, is_drift) = match (self.variant, self.coin_flip) {
+        let drift = rng.millis(1..51);
+        let drifting = |change| lasting(clock(change), clock(ClockChange::Steady));
+        Some(match (self.variant, self.coin_flip) {
             (0..3, true) if machine.clock_behind_until() > now => return None,
-            (0..3, true) => (ClockChange::Back(jump(MAX_BACKWARD_JUMP_MS)), false),
-            (0..3, false) => (ClockChange::Forward(jump(MAX_FORWARD_JUMP_MS)), false),
-            (_, true) => (ClockChange::Gains(drift), true),
-            (_, false) => (ClockChange::Loses(drift), true),
-        };
-        let end_drift = is_drift.then(|| clock(ClockChange::Steady));
-        Some((vec![clock(change)], end_drift.into_iter().collect()))
+            (0..3, true) => one_shot(clock(ClockChange::Back(jump(MAX_BACKWARD_JUMP_MS)))),
+            (0..3, false) => one_shot(clock(ClockChange::Forward(jump(MAX_FORWARD_JUMP_MS)))),
+            (_, true) => drifting(ClockChange::Gains(drift)),
+            (_, false) => drifting(ClockChange::Loses(drift)),
+        })
     }
 
     /// `Cut` partitions a link, `HealLink` restores it, and `Break` closes its connections.
@@ -269,23 +268,20 @@ impl FaultParams {
             Fault::Partition => {
                 let restore = |other: &NodeId| NetworkAction::HealLink(target(), selector(*other));
                 let restores = self.others.iter().map(restore).map(Action::from);
-                let isolate = NetworkAction::Isolate(Nodes::single(id));
-                (vec![isolate.into()], restores.collect())
+                (vec![isolate(id).into()], restores.collect())
             }
             Fault::DnsError => {
-                let resolve = |to| {
-                    Action::from(NetworkAction::Resolve {
-                        name: peer(),
-                        to,
-                        on: Some(Nodes::single(id)),
-                        spares_itself: false,
-                    })
+                let resolve = |to| NetworkAction::Resolve {
+                    name: peer(),
+                    to,
+                    on: Some(Nodes::single(id)),
+                    spares_itself: false,
                 };
                 let wrong_node = rng.pick(&self.others).copied().map(selector);
                 let wrong_node = wrong_node.filter(|wrong_node| {
                     self.coin_flip && self.may_misroute && *wrong_node != peer()
                 });
-                (vec![resolve(wrong_node)], vec![resolve(Some(peer()))])
+                lasting(resolve(wrong_node), resolve(Some(peer())))
             }
             Fault::PacketLoss => {
                 let loss = |parts_per_million| {
@@ -316,7 +312,7 @@ impl FaultParams {
         let (id, other) = (self.id, self.other?);
         let (kind, count) = match fault {
             Fault::Drop => (MessageKind::Any, 1 + self.magnitude as u32 % 8),
-            _ => (pick(rng, &TARGETED_KINDS), 1 + self.magnitude as u32 % 3),
+            _ => (rng.choose(&TARGETED_KINDS), 1 + self.magnitude as u32 % 3),
         };
         let fate = match fault {
             Fault::OvertakenRequests => MessageFault::Stranded(self.length),
@@ -355,11 +351,10 @@ const TARGETED_KINDS: [MessageKind; 12] = [
     MessageKind::ControllerRegistrationResponse,
 ];
 
-fn one_shot(action: impl Into<Action>) -> FaultActions {
-    (vec![action.into()], Vec::new())
+fn lasting<A: Into<Action>>(start: A, end: A) -> FaultActions {
+    (vec![start.into()], vec![end.into()])
 }
 
-fn link(from: NodeId, to: NodeId) -> LinkEnds {
-    let (from, to) = (selector(from), selector(to));
-    LinkEnds { from, to }
+fn one_shot(action: impl Into<Action>) -> FaultActions {
+    (vec![action.into()], Vec::new())
 }

@@ -12,7 +12,7 @@ use scenario::Spanned;
 use scenario::action::{ClientAction, MetadataRequest, WrongEpoch};
 use strum::VariantArray;
 
-use crate::workload::{pick, random_execution};
+use crate::workload::{Draw, random_execution};
 
 /// A small set of topic names, so that requests interact. Two of the names collide in metrics, and two are illegal.
 pub(crate) const TOPICS: [&str; 8] = ["a", "a", "b", "b", "c.d", "c_d", "..", "e!"];
@@ -138,7 +138,7 @@ impl<'a> MetadataRequests<'a> {
     }
 
     fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
-        pick(self.rng, choices)
+        self.rng.choose(choices)
     }
 
     fn one_of(&mut self, choices: &[&str]) -> String {

@@ -22,14 +22,12 @@ mod requests;
 mod sequential;
 mod shape;
 
-pub(crate) use administration::Administration;
-pub use administration::{
-    add_voter, leader_voters, non_voters, remove_voter, supports, upgrade_request,
-};
+pub(crate) use administration::{Administration, Quorum};
+pub use administration::{add_voter, remove_voter, supports, upgrade_request};
 pub(crate) use clients::Clients;
 pub use cluster::{CLUSTER_RECOVERS, Cluster, LIVENESS_BOUND};
-pub(crate) use commands::{file_on, random_execution};
-pub use commands::{parse_action, pick, selector, set_config, update_feature};
+pub use commands::{Draw, crash, parse_action, selector, set_config, update_feature};
+pub(crate) use commands::{file_on, isolate, link, random_execution, stop};
 pub use director::{Director, Supervision};
 pub use environment::{
     environment_declarations, random_environment, random_start_time, random_zone_latency,
@@ -40,8 +38,7 @@ pub use fault_effects::FaultEffects;
 pub(crate) use faults::FaultTiming;
 pub use faults::{FaultContract, Faults};
 pub use injected_fault::{FaultActions, Placement, random_thread_pause};
-pub use metadata_requests::BROKERS as SCRIPTED_BROKERS;
-pub use metadata_requests::MetadataRequests;
+pub use metadata_requests::{BROKERS as SCRIPTED_BROKERS, MetadataRequests};
 pub use preamble::time_after_format;
 pub use requests::any_request;
 pub use shape::FIRST_BROKER;

@@ -47,7 +47,7 @@ impl ClusterShape {
         let without_seed = &preamble[1..];
         let key = without_seed.iter().join("\n");
         // Runs with real jars bypass the cache: its key has only release names, and different jars can share a name.
-        if self.releases().any(|(_, release)| release.runs_on_jars()) {
+        if self.releases().any(Release::runs_on_jars) {
             let run = run_preamble(without_seed).fork(self.world_seed);
             return self.wrap_run(run, preamble);
         }
@@ -57,27 +57,27 @@ impl ClusterShape {
     }
 
     fn wrap_run(&self, mut run: Run, preamble: Vec<Command>) -> Cluster {
-        if self.releases().any(|(_, release)| release.runs_on_jars()) {
+        if self.releases().any(Release::runs_on_jars) {
             run.stop_at_endless_loop();
         }
-        let releases = self.releases().chain(self.brokers.iter().copied());
+        let releases = self.all_nodes().into_iter();
         let mut cluster =
             Cluster::from_run(run, preamble, releases.collect(), Supervision::RestartAll);
-        let tool = self.tool.or(self.initial_release());
         cluster.time_before_start =
-            tool.and_then(|tool| time_after_format(tool, self.environment, self.seed));
+            time_after_format(self.formatting_tool(), self.environment, self.seed);
         cluster
     }
 
     pub(crate) fn preamble(&self) -> Vec<Command> {
         let spanned = |ids: &[NodeId]| ids.iter().copied().map(Spanned::unspanned).collect();
-        let (voters, observers) = self.voters_and_observers();
+        let mut voters = self.ids();
+        let observers = voters.split_off(self.voters);
         let mut declarations = vec![
             Declaration::Seed(self.world_seed),
             Declaration::Controllers(spanned(&voters)),
         ];
         // Some config keys differ between releases, so the scenario declares the release whose keys it uses.
-        declarations.extend(self.initial_release().map(Declaration::Release));
+        declarations.push(Declaration::Release(self.initial_release()));
         if !observers.is_empty() {
             declarations.push(Declaration::Observers(spanned(&observers)));
         }
@@ -86,13 +86,12 @@ impl ClusterShape {
             declarations.push(Declaration::Brokers(spanned(&brokers)));
         }
         declarations.push(Declaration::Quorum(self.quorum));
-        let brokers: Vec<NodeId> = self.brokers.iter().map(|(id, _)| *id).collect();
+        let brokers = self.separate_broker_ids();
         let all = [&self.ids()[..], &brokers].concat();
-        let (start, latency) = (self.start_time, self.zone_latency);
         declarations.extend(environment_declarations(
             self.environment,
-            start,
-            latency,
+            self.start_time,
+            self.zone_latency,
             &all,
         ));
         declarations.extend(self.is_pedantic.then_some(Declaration::Pedantic));
@@ -100,7 +99,7 @@ impl ClusterShape {
         if self.first_release.is_none() {
             declarations.extend(self.bugs.declarations());
         }
-        declarations.extend(self.properties());
+        declarations.extend(self.properties(&observers));
         let mut commands: Vec<Command> = declarations.into_iter().map(Command::from).collect();
         commands.push(self.format(voters, self.format_voters()));
         if !observers.is_empty() {
@@ -117,13 +116,7 @@ impl ClusterShape {
         (self.quorum == QuorumKind::Dynamic).then_some(FormatVoters::InitialControllers)
     }
 
-    pub(crate) fn voters_and_observers(&self) -> (Vec<NodeId>, Vec<NodeId>) {
-        let mut voters = self.ids();
-        let observers = voters.split_off(self.voters);
-        (voters, observers)
-    }
-
-    fn properties(&self) -> Vec<Declaration> {
+    fn properties(&self, observers: &[NodeId]) -> Vec<Declaration> {
         let settings = self.settings.iter();
         let mut lines: Vec<Declaration> = settings
             .map(|(key, value)| set_config(None, key, value))
@@ -134,19 +127,18 @@ impl ClusterShape {
                 lines.push(set_config(Some(id), "metadata.log.dir", DIRECTORY));
             }
         }
-        let (_, observers) = self.voters_and_observers();
         // Up to 4.1, an observer that lost its leader contacts only its bootstrap servers, so they must include the next leader.
         let servers = self.ids().into_iter().map(address).join(",");
-        let mut clients = observers.clone();
+        let mut clients = observers.to_vec();
         if self.quorum == QuorumKind::Dynamic && !observers.is_empty() {
-            clients.extend(self.brokers.iter().map(|(id, _)| id));
+            clients.extend(self.separate_broker_ids());
         }
         for id in clients {
             let key = "controller.quorum.bootstrap.servers";
             lines.push(set_config(Some(id), key, &servers));
         }
         let joiners = match self.quorum {
-            QuorumKind::Static => observers,
+            QuorumKind::Static => observers.to_vec(),
             QuorumKind::Dynamic => self.ids(),
         };
         if self.has_auto_join {
@@ -159,19 +151,22 @@ impl ClusterShape {
     }
 
     fn can_auto_join(&self, id: NodeId) -> bool {
-        let mut nodes = self.nodes.iter().filter(|(other, _)| *other == id);
-        nodes.any(|(_, rules)| rules.raft.auto_join == releases::raft::AutoJoin::Configurable)
+        self.nodes[id.0 as usize - 1].raft.auto_join == releases::raft::AutoJoin::Configurable
     }
 
     /// The release on which the cluster first starts. The default is the oldest release of any node.
-    pub(crate) fn initial_release(&self) -> Option<Release> {
-        let nodes = self.releases().chain(self.brokers.iter().copied());
-        let oldest = nodes.map(|(_, release)| release).min();
-        self.first_release.or(oldest)
+    fn initial_release(&self) -> Release {
+        let brokers = self.brokers.iter().copied();
+        self.first_release
+            .unwrap_or(brokers.fold(self.oldest_release(), Release::min))
+    }
+
+    fn formatting_tool(&self) -> Release {
+        self.tool.unwrap_or(self.initial_release())
     }
 
     fn format(&self, ids: Vec<NodeId>, voters: Option<FormatVoters>) -> Command {
-        let mut format = Format::new(ids, self.tool.or(self.initial_release()), voters);
+        let mut format = Format::new(ids, Some(self.formatting_tool()), voters);
         format.metadata_version.clone_from(&self.release_version);
         DiskAction::Format(format).into()
     }

@@ -7,8 +7,8 @@ use quorum_controller::request::{ConfigChange, ConfigOperation};
 use scenario::action::{ClientAction, CompoundRequest, MetadataRequest, RegistrationFlaw};
 use strum::VariantArray;
 
+use crate::workload::Draw;
 use crate::workload::metadata_requests::MetadataRequests;
-use crate::workload::pick;
 
 /// The flaws that are drawn: all but another cluster id and a migration from `ZooKeeper`.
 const FLAWS: &[RegistrationFlaw] = RegistrationFlaw::VARIANTS
@@ -116,7 +116,7 @@ fn other_form(rng: &mut Rng, item: ClientAction) -> ClientAction {
         ClientAction::Metadata(MetadataRequest::RegisterBroker { broker, .. }) => {
             MetadataRequest::RegisterFlawedBroker {
                 broker,
-                flaw: pick(rng, FLAWS),
+                flaw: rng.choose(FLAWS),
             }
         }
         other => return other,

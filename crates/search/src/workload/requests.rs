@@ -11,7 +11,7 @@ use scenario::action::{ClientAction, CompoundRequest, RELEASE_VERSION};
 use crate::workload::administration::{add_voter, releases_in, remove_voter, supports};
 use crate::workload::metadata_requests::{MetadataRequests, TOPICS};
 use crate::workload::request_forms::add_items;
-use crate::workload::{pick, random_execution, selector, update_feature};
+use crate::workload::{Draw, random_execution, selector, update_feature};
 
 const CONFIGS: [&str; 5] = [
     "min.insync.replicas",
@@ -25,9 +25,9 @@ const UNKNOWN_DIRECTORY_ID: &str = "b3RoZXItZGlyZWN0b3J5MQ";
 
 /// Generates an arbitrary request with one item; `None` while there is no leader.
 fn single_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
-    let id = *rng.pick(&run.spec().nodes())?;
+    let id = rng.choose(&run.spec().nodes());
     let node = selector(id);
-    let voters = run.leading_process()?.voters().voter_keys().count();
+    let voters = run.leading_process()?.voters().len();
     Some(match rng.below(24) {
         0..4 => add_voter(id),
         // Rarely remove one of two voters, because a sole voter has no contested elections to test. Never remove the
@@ -35,21 +35,21 @@ fn single_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
         4..7 if voters != 2 || (rng.chance(1, 4) && run.leader() != Some(id)) => remove_voter(id),
         7 => ClientAction::RemoveVoter {
             node,
-            directory: Some(pick(rng, &[UNKNOWN_DIRECTORY_ID]).into()),
+            directory: Some(rng.choose(&[UNKNOWN_DIRECTORY_ID]).into()),
         },
         8 => ClientAction::UnregisterController(node),
         9 => ClientAction::DescribeQuorum,
         10 => ClientAction::DescribeFeatures(node),
         11 | 12 => ClientAction::BrokerHeartbeat(NodeId(101 + rng.below(2) as i32)),
         13..16 => ClientAction::CreateTopic {
-            name: pick(rng, &TOPICS).into(),
-            partitions: *rng.pick(&[0, 1, 1, 2, 3, 3, 10_001])?,
+            name: rng.choose(&TOPICS).into(),
+            partitions: rng.choose(&[0, 1, 1, 2, 3, 3, 10_001]),
         },
-        16 => ClientAction::DeleteTopic(pick(rng, &TOPICS).into()),
+        16 => ClientAction::DeleteTopic(rng.choose(&TOPICS).into()),
         17..19 => ClientAction::SetTopicConfig {
-            topic: pick(rng, &TOPICS).into(),
-            key: pick(rng, &CONFIGS).into(),
-            value: pick(rng, &VALUES).into(),
+            topic: rng.choose(&TOPICS).into(),
+            key: rng.choose(&CONFIGS).into(),
+            value: rng.choose(&VALUES).into(),
         },
         _ => feature_update(rng, run)?,
     })
@@ -59,7 +59,7 @@ fn single_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
 pub fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
     if rng.chance(1, 4) {
         let image = run.leading_process()?.image();
-        let kind = *rng.pick(&MetadataRequests::KINDS_WITH_BROKER_PROCESSES)?;
+        let kind = rng.choose(&MetadataRequests::KINDS_WITH_BROKER_PROCESSES);
         return Some(MetadataRequests { rng, image }.generate_in_any_form(kind));
     }
     let first = single_request(rng, run)?;
@@ -87,11 +87,11 @@ fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
         KRAFT_VERSION,
         "no.such.version",
     ]);
-    let name = *rng.pick(&names)?;
+    let name = rng.choose(&names);
     let version = leader.image().features().metadata_version();
     let version = version.unwrap_or(table.minimum_bootstrap).0;
     let level = match name {
-        METADATA_VERSION | RELEASE_VERSION => *rng.pick(&[
+        METADATA_VERSION | RELEASE_VERSION => rng.choose(&[
             version - 1,
             version,
             version + 1,
@@ -99,8 +99,8 @@ fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
             table.latest_production.0,
             table.latest_production.0 + 1,
             table.minimum_bootstrap.0 - 1,
-        ])?,
-        _ => *rng.pick(&[0, 0, 1, 1, 1, 2, 3])?,
+        ]),
+        _ => rng.choose(&[0, 0, 1, 1, 1, 2, 3]),
     };
     // The controller checks a level only against registered nodes. Use a dry run if the level could keep any node from starting.
     let feature = if name == RELEASE_VERSION {
@@ -110,10 +110,7 @@ fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
     };
     let is_supported = |release| supports(release, feature, level);
     let breaks_a_node = is_supported(leader.rules().release) && !releases_in(run).all(is_supported);
-    let change = pick(
-        rng,
-        &[Upgrade, Upgrade, Upgrade, Downgrade, UnsafeDowngrade],
-    );
+    let change = rng.choose(&[Upgrade, Upgrade, Upgrade, Downgrade, UnsafeDowngrade]);
     let execution = match random_execution(rng, 5) {
         _ if breaks_a_node => Execution::ValidateOnly,
         drawn => drawn,

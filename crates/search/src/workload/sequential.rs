@@ -11,6 +11,7 @@ use scenario::{Action, Condition};
 use world::STOP_TIMEOUT;
 
 use crate::workload::cluster::Cluster;
+use crate::workload::commands::parse_action;
 
 /// Whether a process exit would fail a scenario. Only a justified exit after a disk fault or at startup is tolerated.
 fn has_unexpected_exit(run: &Run) -> bool {
@@ -27,6 +28,11 @@ impl Cluster {
         let action = action.into();
         self.director.apply(&mut self.run, &action);
         self.record(action);
+    }
+
+    /// Like [`Self::perform`], for the action of a built-in scenario line.
+    pub fn perform_line(&mut self, line: &str) {
+        self.perform(parse_action(line));
     }
 
     /// Starts a node, which the director restarts on this release from now on.

@@ -8,6 +8,7 @@ use releases::raft::VoterRecords;
 use releases::{BugProperty, Definitions, KnownBug, Release, Rules};
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 
+use crate::workload::Draw;
 use crate::workload::environment::{random_environment, random_start_time, random_zone_latency};
 
 /// The topology and configuration of a generated cluster: its quorum, its nodes and their releases.
@@ -15,12 +16,14 @@ use crate::workload::environment::{random_environment, random_start_time, random
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct ClusterShape {
     pub(crate) quorum: QuorumKind,
-    /// The controllers: first the initial voters, then the observers.
-    pub(crate) nodes: Vec<(NodeId, Rules)>,
+    /// The controllers, with ids from 1: first the initial voters, then the observers.
+    pub(crate) nodes: Vec<Rules>,
+    /// The releases that nodes may run, now or later.
+    pub(crate) rules: Vec<Rules>,
     /// Number of initial voters.
     pub(crate) voters: usize,
-    /// Nodes that are only brokers.
-    pub(crate) brokers: Vec<(NodeId, Release)>,
+    /// The releases of the nodes that are only brokers.
+    pub(crate) brokers: Vec<Release>,
     /// Whether the voters are brokers too.
     pub(crate) is_combined: bool,
     /// Lines for the `server.properties` of every node.
@@ -88,6 +91,10 @@ pub(crate) fn has_only_static_voters(rules: &[Rules]) -> bool {
     kinds.any(|kind| kind == VoterRecords::Unsupported)
 }
 
+fn random_rules(rules: &[Rules], rng: &mut Rng) -> Rules {
+    rng.pick(rules).cloned().expect("some release is explored")
+}
+
 impl ClusterShape {
     /// Generates a random cluster that mixes the releases of `rules`. A missing `quorum` is random; missing `voters` is one of `sizes`.
     pub(crate) fn random(
@@ -104,11 +111,11 @@ impl ClusterShape {
             None if is_static => QuorumKind::Static,
             None => QuorumKind::Dynamic,
         };
-        let size = voters.unwrap_or(rng.pick(sizes).copied().unwrap_or(3));
-        let mut shape = Self::new(seed, quorum, size, || {
-            rng.pick(rules).cloned().expect("some release is explored")
-        });
+        let size = voters.unwrap_or(rng.choose(sizes));
+        let nodes = (0..size).map(|_| random_rules(rules, &mut rng));
+        let mut shape = Self::new(seed, quorum, nodes.collect());
         shape.ensure_mixed_releases(rules, &mut rng);
+        shape.rules = rules.to_vec();
         shape.bugs = bugs.clone();
         shape.environment = random_environment(seed);
         shape.start_time = random_start_time(seed, shape.environment);
@@ -117,12 +124,18 @@ impl ClusterShape {
         shape
     }
 
+    /// The stream of random numbers with this name. Unlike those of the cluster, it is the same in every schedule.
+    pub(crate) fn rng(&self, label: &str) -> Rng {
+        Rng::from_seed(self.seed).fork(label)
+    }
+
     /// The `log.dirs` of each node that has several directories. A combined node has one, because the check of its replicas looks there.
     pub(crate) fn log_dirs(&self) -> impl Iterator<Item = (NodeId, &'static str)> {
-        let mut rng = Rng::from_seed(self.seed).fork("log.dirs");
-        self.releases()
+        let mut rng = self.rng("log.dirs");
+        self.ids()
+            .into_iter()
             .filter(|_| self.has_several_directories && !self.is_combined)
-            .filter_map(move |(id, _)| Some((id, *rng.pick(&LOG_DIRS)?)))
+            .map(move |id| (id, rng.choose(&LOG_DIRS)))
     }
 
     fn ensure_mixed_releases(&mut self, rules: &[Rules], rng: &mut Rng) {
@@ -133,20 +146,21 @@ impl ClusterShape {
         others.retain(|other| other.release != self.oldest_release());
         if let Some(other) = rng.pick(&others) {
             let index = rng.below(self.nodes.len() as u64) as usize;
-            self.nodes[index].1 = (*other).clone();
+            self.nodes[index] = (*other).clone();
         }
     }
 
-    /// Creates a cluster of `size` voters that all follow `rules`, without random choices.
-    pub(crate) fn plain(seed: u64, quorum: QuorumKind, size: u64, rules: &Rules) -> Self {
-        Self::new(seed, quorum, size, || rules.clone())
+    /// Creates a cluster of `size` voters on 4.4.0, without random choices.
+    pub(crate) fn plain(seed: u64, quorum: QuorumKind, size: u64) -> Self {
+        Self::new(seed, quorum, vec![Release::V4_4_0.rules(); size as usize])
     }
 
-    fn new(seed: u64, quorum: QuorumKind, size: u64, mut rules: impl FnMut() -> Rules) -> Self {
+    pub(crate) fn new(seed: u64, quorum: QuorumKind, voters: Vec<Rules>) -> Self {
         ClusterShape {
             quorum,
-            nodes: (1..=size as i32).map(|id| (NodeId(id), rules())).collect(),
-            voters: size as usize,
+            voters: voters.len(),
+            rules: voters.clone(),
+            nodes: voters,
             brokers: Vec::new(),
             is_combined: false,
             settings: Vec::new(),
@@ -176,43 +190,45 @@ impl ClusterShape {
     }
 
     pub(crate) fn oldest_release(&self) -> Release {
-        let releases = self.releases().map(|(_, release)| release);
-        releases.min().expect("a cluster has nodes")
+        self.releases().min().expect("a cluster has nodes")
     }
 
     pub(crate) fn has_one_release(&self) -> bool {
-        self.releases().map(|(_, release)| release).all_equal()
+        self.releases().all_equal()
     }
 
-    pub(crate) fn releases(&self) -> impl Iterator<Item = (NodeId, Release)> {
-        self.nodes.iter().map(|(id, rules)| (*id, rules.release))
+    /// The release of each controller.
+    pub(crate) fn releases(&self) -> impl Iterator<Item = Release> {
+        self.nodes.iter().map(|rules| rules.release)
     }
 
-    /// Adds a controller that is not a voter.
-    pub(crate) fn with_observer(mut self, rules: Rules) -> Self {
-        let id = NodeId(self.nodes.len() as i32 + 1);
-        self.nodes.push((id, rules));
-        self
+    /// Each controller and broker, with its release.
+    pub(crate) fn all_nodes(&self) -> Vec<(NodeId, Release)> {
+        let ids = self.ids().into_iter().chain(self.separate_broker_ids());
+        ids.zip(self.releases().chain(self.brokers.clone()))
+            .collect()
+    }
+
+    /// The releases of [`Self::rules`].
+    pub(crate) fn explored_releases(&self) -> Vec<Release> {
+        self.rules.iter().map(|rules| rules.release).collect()
     }
 
     /// Adds controllers that are not voters, and may become voters later.
-    pub(crate) fn with_observers(mut self, count: u64, rules: &[Rules]) -> Self {
-        if has_only_static_voters(rules) {
+    pub(crate) fn with_observers(mut self, count: u64) -> Self {
+        if count == 0 || has_only_static_voters(&self.rules) {
             return self;
         }
-        let mut rng = Rng::from_seed(self.seed).fork("observers");
-        for _ in 0..count {
-            let picked = rng.pick(rules).cloned();
-            self = self.with_observer(picked.expect("some release is explored"));
-        }
+        let mut rng = self.rng("observers");
+        self.nodes
+            .extend((0..count).map(|_| random_rules(&self.rules, &mut rng)));
         self.has_auto_join |= rng.chance(1, 2);
         self
     }
 
     /// Adds a broker for each release, with ids from 11. The replication factor is up to 3, and `min.insync.replicas` up to 2.
-    pub(crate) fn with_brokers(mut self, releases: &[Release], is_combined: bool) -> Self {
-        let ids = (FIRST_BROKER..).map(NodeId);
-        self.brokers = ids.zip(releases.iter().copied()).collect();
+    pub(crate) fn with_brokers(mut self, releases: Vec<Release>, is_combined: bool) -> Self {
+        self.brokers = releases;
         self.is_combined = is_combined;
         let (replicas, min_isr) = match self.broker_ids().len() {
             0 => return self,
@@ -226,10 +242,17 @@ impl ClusterShape {
         ])
     }
 
+    pub(crate) fn separate_broker_ids(&self) -> Vec<NodeId> {
+        (FIRST_BROKER..)
+            .take(self.brokers.len())
+            .map(NodeId)
+            .collect()
+    }
+
     pub(crate) fn broker_ids(&self) -> Vec<NodeId> {
         let mut ids = self.ids();
         ids.truncate(if self.is_combined { self.voters } else { 0 });
-        ids.extend(self.brokers.iter().map(|(id, _)| id));
+        ids.extend(self.separate_broker_ids());
         ids
     }
 
@@ -239,18 +262,18 @@ impl ClusterShape {
         self
     }
 
-    /// Applies [`Self::with_short_logs`] for some seeds. `rules` must cover all releases that nodes run now or later.
-    pub(crate) fn with_random_snapshots(mut self, rules: &[Rules]) -> Self {
-        if Rng::from_seed(self.seed).fork("checkpoints").chance(1, 5) {
-            self = self.with_short_logs(rules);
+    /// Applies [`Self::with_short_logs`] for some seeds.
+    pub(crate) fn with_random_snapshots(mut self) -> Self {
+        if self.rng("checkpoints").chance(1, 5) {
+            self = self.with_short_logs();
         }
         self
     }
 
     /// Enables small snapshots and small segments, so that old segments are deleted and the log start offset advances.
-    pub(crate) fn with_short_logs(mut self, rules: &[Rules]) -> Self {
+    pub(crate) fn with_short_logs(mut self) -> Self {
         self.settings.extend(SMALL_SNAPSHOTS);
-        if rules.iter().any(has_segment_key) {
+        if self.rules.iter().any(has_segment_key) {
             self.settings.push(SMALL_SEGMENTS);
         } else {
             self.settings.extend(LEGACY_SMALL_SEGMENTS);
@@ -262,28 +285,31 @@ impl ClusterShape {
     ///
     /// Kafka cannot recover from a log that ends within the bootstrap transaction. So it is split only if the bugs that need this are
     /// fixed, or if the user injected one of them in order to find it.
-    pub(crate) fn with_random_chunk_sizes(mut self, rules: &[Rules]) -> Self {
-        let mut rng = Rng::from_seed(self.seed).fork("pieces");
+    pub(crate) fn with_random_chunk_sizes(mut self) -> Self {
+        let mut rng = self.rng("pieces");
         let (small_appends, small_fetches) = (rng.chance(1, 3), rng.chance(1, 3));
         let batch_size = rng.range(2, 4) as u32;
-        let bytes = rng.pick(&["100", "300", "900"]).copied();
+        let bytes = rng.choose(&["100", "300", "900"]);
         let is_transaction_bug = |bug: &KnownBug| bug.has(BugProperty::NeedsSplitTransaction);
-        let mut active_bugs = rules.iter().flat_map(Rules::active_bugs);
-        let are_bugs_fixed = !active_bugs.any(is_transaction_bug);
+        let are_bugs_fixed = !self
+            .rules
+            .iter()
+            .flat_map(Rules::active_bugs)
+            .any(is_transaction_bug);
         let mut injected = self
             .bugs
             .with
             .iter()
             .filter_map(|id| KnownBug::named(id).ok());
         let is_bug_injected = injected.any(is_transaction_bug);
-        let is_modelled = rules.iter().all(|rules| !rules.release.runs_on_jars());
+        let is_modelled = self.rules.iter().all(|rules| !rules.release.runs_on_jars());
         if small_appends && is_modelled && (are_bugs_fixed || is_bug_injected) {
             self.bootstrap_batch_size = Some(batch_size);
         }
         for key in FETCH_SIZE_KEYS {
             let has_key = |rules: &Rules| Definitions::of(rules.release).get(key).is_some();
-            if small_fetches && rules.iter().all(has_key) {
-                self.settings.extend(bytes.map(|bytes| (key, bytes)));
+            if small_fetches && self.rules.iter().all(has_key) {
+                self.settings.push((key, bytes));
             }
         }
         self
@@ -291,7 +317,7 @@ impl ClusterShape {
 
     /// For some seeds, makes no-op records rare, so that an isolated node does not fall behind.
     pub(crate) fn with_random_idle_interval(mut self) -> Self {
-        let is_long = Rng::from_seed(self.seed).fork("silence").chance(1, 4);
+        let is_long = self.rng("silence").chance(1, 4);
         if is_long && self.settings.is_empty() {
             self.settings.push(LONG_IDLE_INTERVAL);
         }
@@ -299,14 +325,14 @@ impl ClusterShape {
     }
 
     pub(crate) fn ids(&self) -> Vec<NodeId> {
-        self.nodes.iter().map(|(id, _)| *id).collect()
+        (1..).take(self.nodes.len()).map(NodeId).collect()
     }
 }
 
 impl fmt::Display for ClusterShape {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let quorum = self.quorum.name();
-        let mut releases = self.releases().map(|(_, release)| release);
+        let mut releases = self.releases();
         let voters = releases.by_ref().take(self.voters).join(" ");
         write!(f, "{quorum} quorum of {voters}")?;
         if self.voters < self.nodes.len() {
@@ -316,7 +342,7 @@ impl fmt::Display for ClusterShape {
             f.write_str(", combined")?;
         }
         if !self.brokers.is_empty() {
-            let releases = self.brokers.iter().map(|(_, release)| release.name());
+            let releases = self.brokers.iter().map(|release| release.name());
             write!(f, ", brokers on {}", releases.format(" "))?;
         }
         if self.has_auto_join {
@@ -366,7 +392,7 @@ mod tests {
                 ClusterShape::random(seed, &[3], (&rules, &BugOverrides::default()), (None, None));
             layouts.extend(shape.log_dirs().map(|(_, directories)| directories));
             multi_dir_count += shape.log_dirs().take(1).count();
-            assert_eq!(shape.with_brokers(&[], true).log_dirs().count(), 0);
+            assert_eq!(shape.with_brokers(Vec::new(), true).log_dirs().count(), 0);
         }
         assert_eq!(layouts, LOG_DIRS.into());
         assert!((5..25).contains(&multi_dir_count), "{multi_dir_count}");

@@ -5,7 +5,7 @@ use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
 use scenario::action::RELEASE_VERSION;
-use search::workload::{Fault, pick, supports};
+use search::workload::{Draw, Fault, supports};
 
 use crate::expected::{ExpectedState, finalization};
 use crate::path::{Brokers, UpgradePath};
@@ -41,7 +41,7 @@ impl Draft<'_> {
         let mut older = older.to_vec();
         older.retain(|release| self.state.check_can_run(*release).is_ok());
         if !older.is_empty() && self.rng.chance(1, 3) {
-            let release = pick(self.rng, &older);
+            let release = self.rng.choose(&older);
             self.switch_release(release);
         }
     }
@@ -97,7 +97,8 @@ impl Draft<'_> {
             Brokers::Separate(_) => BrokersFirst,
             _ => LeaderLast,
         };
-        pick(self.rng, &[LeaderLast, LeaderFirst, Random, extra_order])
+        self.rng
+            .choose(&[LeaderLast, LeaderFirst, Random, extra_order])
     }
 
     fn switch_release(&mut self, release: Release) -> bool {
@@ -127,7 +128,7 @@ impl Draft<'_> {
 
     fn finalize(&mut self) {
         // Some operators raise the levels one at a time, so the cluster also runs at those in between.
-        for _ in 0..pick(self.rng, &[0, 0, 1, 3]) {
+        for _ in 0..self.rng.choose(&[0, 0, 1, 3]) {
             let levels: [_; 10] = std::array::from_fn(|_| self.random_level(self.state.release));
             let mut higher = levels.into_iter();
             higher.any(|update| {
@@ -163,7 +164,7 @@ impl Draft<'_> {
 
     fn add_change(&mut self) -> bool {
         let voters: Vec<NodeId> = self.state.voters.iter().copied().collect();
-        let voter = pick(self.rng, &voters);
+        let voter = self.rng.choose(&voters);
         let controller = self.rng.below(self.state.highest_controller_id as u64);
         let controller = NodeId(1 + controller as i32);
         match self.rng.below(26) {
@@ -197,7 +198,7 @@ impl Draft<'_> {
             Mistake::AddVoter(voter),
             Mistake::RemoveVoter(controller),
         ];
-        let mistake = pick(self.rng, &mistakes);
+        let mistake = self.rng.choose(&mistakes);
         self.add(Step::Mistake(mistake))
     }
 
@@ -227,8 +228,8 @@ impl Draft<'_> {
         let table = self.state.release.features();
         let mut features: Vec<_> = table.features.iter().map(|feature| feature.name).collect();
         features.extend([METADATA_VERSION, METADATA_VERSION, RELEASE_VERSION]);
-        let feature = pick(self.rng, &features);
-        let difference = pick(self.rng, &[-2, -1, -1, -1, 1, 1, 1, 2]);
+        let feature = self.rng.choose(&features);
+        let difference = self.rng.choose(&[-2, -1, -1, -1, 1, 1, 1, 2]);
         let update = FeatureLevel::new(feature, self.state.level(feature) + difference);
         if difference > 0 {
             self.add(Step::Upgrade(update))

@@ -4,7 +4,7 @@ use determinism::Rng;
 use records::feature::{Capability, KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
 use releases::Release;
 use scenario::action::QuorumKind;
-use search::workload::{pick, supports};
+use search::workload::{Draw, supports};
 
 use crate::format::EarlyUpgrade::{BeforeStart, DuringActivation, OfSomeNodes};
 use crate::format::{FormatOptions, writes_legacy_file};
@@ -21,7 +21,7 @@ fn random_options(tool: Release, rng: &mut Rng) -> FormatOptions {
             let level = rng.range(0, feature.latest_production as u64 + 1);
             FeatureLevel::new(feature.name, level as i16)
         }),
-        scram_users: pick(rng, &[0, 0, 1, 2]),
+        scram_users: rng.choose(&[0, 0, 1, 2]),
         ..FormatOptions::default()
     }
 }
@@ -36,10 +36,7 @@ pub(super) fn vary(setup: &mut Setup, to: Release, rng: &mut Rng) {
     older.retain(|release| release.published() == *release && *release < from.base());
     let mut tool = None;
     if rng.chance(2, 5) {
-        let moment = pick(
-            rng,
-            &[BeforeStart, BeforeStart, OfSomeNodes, DuringActivation],
-        );
+        let moment = rng.choose(&[BeforeStart, BeforeStart, OfSomeNodes, DuringActivation]);
         setup.early_upgrade = Some((to, moment));
         // Only the new tool gives the states 3 and 4 of KIP-1170 if the old one writes the legacy file.
         tool = (moment == BeforeStart && rng.chance(1, 2)).then_some(to);

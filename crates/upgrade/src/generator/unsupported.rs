@@ -3,7 +3,7 @@
 use determinism::Rng;
 use records::feature::KRAFT_VERSION;
 use releases::Release;
-use search::workload::{Fault, pick, supports};
+use search::workload::{Draw, Fault, supports};
 
 use crate::expected::ExpectedState;
 use crate::format::FormatOptions;
@@ -12,11 +12,11 @@ use crate::step::{RollOrder, Step, UnsupportedStep};
 
 /// One step of each kind, in random order. `releases` has those to which the nodes can be switched.
 pub(super) fn candidates(releases: &[Release], rng: &mut Rng) -> Vec<UnsupportedStep> {
-    let order = pick(rng, &[RollOrder::LeaderLast, RollOrder::Random]);
+    let order = rng.choose(&[RollOrder::LeaderLast, RollOrder::Random]);
     let mut steps = vec![
         UnsupportedStep::FirstStart,
-        UnsupportedStep::Roll(pick(rng, releases), order),
-        UnsupportedStep::Restart(pick(rng, releases)),
+        UnsupportedStep::Roll(rng.choose(releases), order),
+        UnsupportedStep::Restart(rng.choose(releases)),
         UnsupportedStep::UpgradeKRaftVersion,
         UnsupportedStep::RemoveLastVoter,
         UnsupportedStep::ReformatMajority,
@@ -36,8 +36,8 @@ pub(super) fn insert(
     if step == UnsupportedStep::FirstStart {
         // Only the newest tools write a format that older servers misread without exiting.
         let newest = *targets.iter().max_by_key(|release| release.base())?;
-        let tool = [newest, pick(rng, targets)];
-        let tool = pick(rng, &tool);
+        let tool = [newest, rng.choose(targets)];
+        let tool = rng.choose(&tool);
         let setup = &mut path.setup;
         // Before 3.9, a broker of the model exits when it is sent a zero checkpoint. No recording says what Kafka does.
         if setup.brokers != Brokers::None && !supports(setup.release, KRAFT_VERSION, 1) {
@@ -67,12 +67,12 @@ pub(super) fn insert(
     }
     let last = ExpectedState::after_each_step(&path).ok()?.pop()?;
     // The operator may try to get out again.
-    let release = pick(rng, targets);
+    let release = rng.choose(targets);
     let next = [
         Step::Roll(release, RollOrder::LeaderLast),
         Step::Restart(release),
     ];
-    let next = pick(rng, &next);
+    let next = rng.choose(&next);
     if last.after(next).is_ok() && rng.chance(2, 3) {
         path.push(next);
     }

@@ -7,9 +7,9 @@ use records::feature::METADATA_VERSION;
 use releases::Release;
 use scenario::action::{Nodes, ProcessAction};
 use scenario::condition::Fact;
-use search::workload::{parse_action, supports, upgrade_request};
+use search::workload::{supports, upgrade_request};
 
-use super::Operator;
+use super::{Operator, PathEnded, Progress};
 use crate::format::EarlyUpgrade;
 use crate::precaution::Precaution;
 
@@ -19,7 +19,7 @@ const MAX_KILL_DELAY_US: u64 = 40_000;
 const REGISTRATION_DELAY: Time = Time::from_secs(1);
 
 impl Operator<'_> {
-    pub(super) fn first_start(&mut self) -> Option<()> {
+    pub(super) fn first_start(&mut self) -> Progress {
         let old = self.goal.setup.release;
         match self.goal.setup.early_upgrade {
             None | Some((_, EarlyUpgrade::BeforeStart)) => self.start_all(),
@@ -51,12 +51,12 @@ impl Operator<'_> {
     }
 
     /// Tries to finalize while the registration of the only old voter is delayed. The path ends if Kafka does not refuse that.
-    fn finalize_before_registration(&mut self, old: Release, new: Release) -> Option<()> {
+    fn finalize_before_registration(&mut self, old: Release, new: Release) -> Progress {
         let mut others = self.goal.nodes();
         let late = others.remove(self.rng.below(others.len() as u64) as usize);
         for id in &others {
             let line = format!("drop controller-registration-request {late} to {id}");
-            self.cluster.perform(parse_action(&line));
+            self.cluster.perform_line(&line);
             self.cluster.start(*id, new);
         }
         self.await_recovery(&others)?;
@@ -67,13 +67,13 @@ impl Operator<'_> {
         let leader = self.cluster.run.leader();
         if leader.is_some_and(|id| id != late) {
             self.send_alone(request)?;
-            (!self.cluster.run.last_request_succeeded()).then_some(())?;
+            (!self.cluster.run.last_request_succeeded()).ok_or(PathEnded)?;
         }
-        self.cluster.perform(parse_action("heal"));
+        self.cluster.perform_line("heal");
         self.await_recovery(&self.goal.nodes())
     }
 
-    fn interrupt_activation(&mut self, old: Release) -> Option<()> {
+    fn interrupt_activation(&mut self, old: Release) -> Progress {
         let nodes = self.goal.nodes();
         for id in &nodes {
             self.cluster.start(*id, old);
@@ -87,6 +87,6 @@ impl Operator<'_> {
         }
         self.cluster
             .perform(ProcessAction::Crash(Nodes::from_ids(nodes)));
-        Some(())
+        Ok(())
     }
 }

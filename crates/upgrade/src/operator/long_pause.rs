@@ -10,7 +10,7 @@ use scenario::action::{Nodes, ProcessAction};
 use scenario::condition::Fact;
 use search::workload::{Fault, upgrade_request};
 
-use super::{Operator, TIMEOUT};
+use super::{Operator, Progress, TIMEOUT};
 use crate::step::FeatureLevel;
 
 /// Long enough for the leader to answer the last fetch of the paused node.
@@ -23,31 +23,30 @@ impl Operator<'_> {
     }
 
     /// Restarts these nodes in this order. A long pause comes while some of them are on the other release.
-    pub(super) fn roll_in_order(&mut self, mut nodes: Vec<NodeId>, release: Release) -> Option<()> {
+    pub(super) fn roll_in_order(&mut self, mut nodes: Vec<NodeId>, release: Release) -> Progress {
         if self.is_long_pause_due() {
             let is_moved = |id: &NodeId| self.cluster.director.release_of(*id) == Some(release);
             let least = u64::from(!self.goal.nodes().iter().any(is_moved));
             let count = self.rng.range(least, nodes.len() as u64) as usize;
             let first = nodes.drain(..count.min(nodes.len())).collect();
-            self.operator().roll(first, Some(release), None).ok()?;
+            self.operator().roll(first, Some(release), None)?;
             // A roll leaves the leadership with a node that it has not reached, so most snapshots would cross in one direction.
             if self.rng.chance(1, 2) {
                 self.restart_leaders_until(|_, leading| leading == release)?;
             }
             self.take_long_pause(None)?;
         }
-        let roll = self.operator().roll(nodes, Some(release), None);
-        roll.ok().map(drop)
+        self.operator().roll(nodes, Some(release), None).map(drop)
     }
 
     /// Takes the step's long pause, unless it has none, has had it, or can spare no node. The node misses the `upgrade`.
-    pub(crate) fn take_long_pause(&mut self, upgrade: Option<FeatureLevel>) -> Option<()> {
+    pub(crate) fn take_long_pause(&mut self, upgrade: Option<FeatureLevel>) -> Progress {
         if !self.is_long_pause_due() {
-            return Some(());
+            return Ok(());
         }
         self.await_writable()?;
         let Some(id) = self.draw_lagging_node() else {
-            return Some(());
+            return Ok(());
         };
         let start = self.cluster.run.now();
         self.cluster

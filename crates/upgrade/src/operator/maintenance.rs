@@ -8,10 +8,10 @@ use records::NodeId;
 use records::feature::KRAFT_VERSION;
 use releases::Release;
 use scenario::Action;
-use scenario::action::{Nodes, UpgradeType};
-use search::workload::{maintenance, parse_action};
+use scenario::action::UpgradeType;
+use search::workload::{Draw, maintenance};
 
-use super::Operator;
+use super::{Operator, Progress};
 use crate::step::{FeatureLevel, Mistake, Step};
 
 /// A restart makes any of the other voters the leader, so a few are usually enough to elect a given one.
@@ -19,9 +19,9 @@ const MAX_LEADER_RESTARTS: usize = 3;
 
 impl Operator<'_> {
     /// Deletes or changes the users and the config that the bootstrap has written. The steps themselves change the features.
-    pub(crate) fn change_bootstrap_records(&mut self) -> Option<()> {
+    pub(crate) fn change_bootstrap_records(&mut self) -> Progress {
         if !self.goal.setup.has_maintenance {
-            return Some(());
+            return Ok(());
         }
         self.await_writable()?;
         for action in maintenance::changes_of_bootstrap_entities(&self.cluster, &mut self.rng) {
@@ -29,7 +29,7 @@ impl Operator<'_> {
                 self.send_alone(request)?;
             }
         }
-        Some(())
+        Ok(())
     }
 
     /// Starts a node. With maintenance, every other restart goes through a container's start script.
@@ -51,7 +51,7 @@ impl Operator<'_> {
     }
 
     /// Lets a voter that is drawn evenly lead, while the voters run different releases. A roll leaves the leadership with an old one.
-    pub(super) fn draw_leader(&mut self, step: Step) -> Option<()> {
+    pub(super) fn draw_leader(&mut self, step: Step) -> Progress {
         let release_of = |id: &NodeId| self.cluster.director.release_of(*id);
         let voters: Vec<_> = self.goal.voters.iter().copied().collect();
         let is_mixed = !voters.iter().filter_map(release_of).all_equal();
@@ -60,9 +60,9 @@ impl Operator<'_> {
             Step::Roll(..) | Step::Mistake(Mistake::Upgrade(_) | Mistake::Downgrade(_))
         );
         if !(self.goal.setup.has_maintenance && is_mixed && is_roll_continued) {
-            return Some(());
+            return Ok(());
         }
-        let drawn = *self.rng.pick(&voters)?;
+        let drawn = self.rng.choose(&voters);
         self.restart_leaders_until(|leader, _| leader == drawn)
     }
 
@@ -70,21 +70,21 @@ impl Operator<'_> {
     pub(super) fn restart_leaders_until(
         &mut self,
         is_wanted: impl Fn(NodeId, Release) -> bool,
-    ) -> Option<()> {
+    ) -> Progress {
         for _ in 0..MAX_LEADER_RESTARTS {
             if self.goal.voters.len() >= 3
                 && let Some(id) = self.cluster.run.leader()
                 && let Some(release) = self.cluster.director.release_of(id)
                 && !is_wanted(id, release)
             {
-                self.operator().roll(vec![id], Some(release), None).ok()?;
+                self.operator().roll(vec![id], Some(release), None)?;
             }
         }
-        Some(())
+        Ok(())
     }
 
     /// Removes a voter. With maintenance, the reason is sometimes that the voter is slow, so its responses are still on their way.
-    pub(super) fn remove_voter(&mut self, id: NodeId) -> Option<()> {
+    pub(super) fn remove_voter(&mut self, id: NodeId) -> Progress {
         let is_slow =
             self.goal.setup.has_maintenance && self.is_without_fault && self.rng.chance(1, 3);
         let leader = self.cluster.run.leader();
@@ -92,11 +92,11 @@ impl Operator<'_> {
             return self.change_voters(VoterChange::Remove(id));
         };
         let delay = format!("delay {id} to {leader} by 1500ms");
-        self.cluster.perform(parse_action(&delay));
+        self.cluster.perform_line(&delay);
         self.cluster.run_for(Time::from_secs(3));
         self.change_voters(VoterChange::Remove(id))?;
-        self.cluster.perform(parse_action("heal"));
-        Some(())
+        self.cluster.perform_line("heal");
+        Ok(())
     }
 
     /// Updates a feature. With maintenance, each node that the cluster can spare is as likely to be down meanwhile as none is.
@@ -104,11 +104,11 @@ impl Operator<'_> {
         &mut self,
         update: FeatureLevel,
         change: UpgradeType,
-    ) -> Option<()> {
+    ) -> Progress {
         let Some(id) = self.draw_absent_node() else {
             return self.update(update, change, "NONE");
         };
-        self.operator().stop(&Nodes::single(id), None).ok()?;
+        self.stop(id)?;
         self.update(update, change, "NONE")?;
         self.start(id)
     }

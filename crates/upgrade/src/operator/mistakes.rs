@@ -5,12 +5,12 @@ use records::NodeId;
 use scenario::action::{ClientAction, Nodes, UpgradeType};
 use search::workload::{add_voter, remove_voter, supports};
 
-use super::Operator;
+use super::{Operator, Progress};
 use crate::expected::INVALID_UPDATE;
 use crate::step::{FeatureLevel, Mistake};
 
 impl Operator<'_> {
-    pub(super) fn make_mistake(&mut self, mistake: Mistake) -> Option<()> {
+    pub(super) fn make_mistake(&mut self, mistake: Mistake) -> Progress {
         let error = self
             .goal
             .error_of(mistake)
@@ -27,13 +27,14 @@ impl Operator<'_> {
         }
     }
 
-    fn expect_error(&mut self, request: &ClientAction, error: &str) -> Option<()> {
-        let result = self.operator().update_feature(request, error, Vec::new());
-        result.ok().map(drop)
+    fn expect_error(&mut self, request: &ClientAction, error: &str) -> Progress {
+        self.operator()
+            .update_feature(request, error, Vec::new())
+            .map(drop)
     }
 
     /// Restarts leaders until one supports the level, so that the refusal has to come from the registrations of the others.
-    fn elect_new_node(&mut self, update: FeatureLevel) -> Option<()> {
+    fn elect_new_node(&mut self, update: FeatureLevel) -> Progress {
         self.restart_leaders_until(|_, release| {
             supports(release, update.deciding_feature(), update.level)
         })?;
@@ -41,7 +42,7 @@ impl Operator<'_> {
     }
 
     /// If the quorum needs every old node, none is stopped.
-    fn upgrade_without_old_node(&mut self, update: FeatureLevel) -> Option<()> {
+    fn upgrade_without_old_node(&mut self, update: FeatureLevel) -> Progress {
         self.elect_new_node(update)?;
         let stoppable = |id: NodeId| {
             let release = self.cluster.director.release_of(id)?;
@@ -55,11 +56,9 @@ impl Operator<'_> {
         let Some(&(id, release)) = self.rng.pick(&old_nodes) else {
             return self.update(update, UpgradeType::Upgrade, INVALID_UPDATE);
         };
-        self.operator().stop(&Nodes::single(id), None).ok()?;
+        self.stop(id)?;
         self.update(update, UpgradeType::Upgrade, INVALID_UPDATE)?;
-        self.operator()
-            .start(Nodes::single(id), Some(release))
-            .ok()?;
+        self.operator().start(Nodes::single(id), Some(release))?;
         self.await_recovery(&[id])
     }
 }

@@ -10,7 +10,7 @@ use scenario::action::Nodes;
 use scenario::condition::Fact;
 use search::workload::supports;
 
-use super::{Operator, TIMEOUT};
+use super::{Operator, PathEnded, Progress, TIMEOUT};
 use crate::precaution::Precaution;
 use crate::step::{FeatureLevel, Step};
 
@@ -19,7 +19,7 @@ impl Operator<'_> {
         self.path.precautions.contains(&precaution)
     }
 
-    pub(super) fn take_precautions(&mut self, step: Step) -> Option<()> {
+    pub(super) fn take_precautions(&mut self, step: Step) -> Progress {
         let path = self.path;
         if step.release().is_some() {
             for config in path.configs.iter().filter(|config| path.gives_up(config)) {
@@ -30,7 +30,7 @@ impl Operator<'_> {
             }
         }
         if !matches!(step, Step::Upgrade(_)) {
-            return Some(());
+            return Ok(());
         }
         if self.takes(Precaution::WaitBeforeDynamicQuorum) && self.changes(KRAFT_VERSION) {
             self.cluster.run_for(Time::from_secs(60));
@@ -44,10 +44,10 @@ impl Operator<'_> {
                 self.cluster.perform(format);
                 self.cluster.start(id, self.goal.release);
                 self.wait_for([Fact::Registered(Nodes::single(id))], Purpose::CatchUp)?;
-                self.operator().stop(&Nodes::single(id), None).ok()?;
+                self.stop(id)?;
             }
         }
-        Some(())
+        Ok(())
     }
 
     /// Below 3.7-IV0, no controller is registered, so a retired one blocks nothing.
@@ -81,16 +81,16 @@ impl Operator<'_> {
             && releases.any(|release| !supports(release, update.deciding_feature(), update.level))
     }
 
-    /// If the step enables or disables ELR, waits until that is safe. `None` if that moment does not come.
-    pub(super) fn await_healthy_partitions(&mut self) -> Option<()> {
+    /// If the step enables or disables ELR, waits until that is safe. The path ends if that moment does not come.
+    pub(super) fn await_healthy_partitions(&mut self) -> Progress {
         if !self.takes(Precaution::CheckPartitions)
             || !self.changes(ELIGIBLE_LEADER_REPLICAS_VERSION)
         {
-            return Some(());
+            return Ok(());
         }
         self.wait_for([Fact::RequestsCompleted, Fact::Writable], Purpose::CatchUp)?;
         self.cluster.run_until(TIMEOUT, has_healthy_partitions);
-        has_healthy_partitions(&self.cluster.run).then_some(())
+        has_healthy_partitions(&self.cluster.run).ok_or(PathEnded)
     }
 }
 

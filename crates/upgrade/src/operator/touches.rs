@@ -9,7 +9,7 @@ use records::feature::{Capability, METADATA_VERSION, MetadataVersion};
 use records::metadata::{RecordKind, record_version_for};
 use scenario::action::{ClientAction, MetadataRequest};
 
-use super::Operator;
+use super::{Operator, Progress};
 use crate::expected::ExpectedState;
 use crate::requests;
 use crate::stored_config::{Scope, StoredConfig};
@@ -28,7 +28,7 @@ fn record_version(state: &ExpectedState, kind: RecordKind) -> Option<i16> {
 impl Operator<'_> {
     /// Writes each kind of record that has another version in one of the `others` than in the step's goal, and sends some
     /// requests of any kind if one has another release or other levels.
-    pub(crate) fn touch_records(&mut self, others: &[ExpectedState]) -> Option<()> {
+    pub(crate) fn touch_records(&mut self, others: &[ExpectedState]) -> Progress {
         let goal = self.goal;
         let differs = |kind: &&RecordKind| {
             others
@@ -62,11 +62,11 @@ impl Operator<'_> {
                 self.send_alone(request)?;
             }
         }
-        Some(())
+        Ok(())
     }
 
     /// Changes a neighbour of each config, sets the config again, or deletes it.
-    pub(crate) fn touch_configs(&mut self) -> Option<()> {
+    pub(crate) fn touch_configs(&mut self) -> Progress {
         let path = self.path;
         for config in path.configs.iter().filter(|config| !path.gives_up(config)) {
             let neighbour = match config.scope {
@@ -80,7 +80,7 @@ impl Operator<'_> {
                 _ => self.alter(config, neighbour, Some(&retention))?,
             }
         }
-        Some(())
+        Ok(())
     }
 
     /// Sets or deletes `key` in the resource of `config`.
@@ -89,9 +89,9 @@ impl Operator<'_> {
         config: &StoredConfig,
         key: &str,
         value: Option<&str>,
-    ) -> Option<()> {
+    ) -> Progress {
         let (kind, name) = match config.scope {
-            Scope::Server => return Some(()),
+            Scope::Server => return Ok(()),
             Scope::Cluster => (ResourceKind::Broker, String::new()),
             Scope::Topic => (ResourceKind::Topic, TOPIC.to_owned()),
         };
@@ -105,7 +105,7 @@ impl Operator<'_> {
         }))
     }
 
-    pub(super) fn send_alone(&mut self, request: ClientAction) -> Option<()> {
+    pub(super) fn send_alone(&mut self, request: ClientAction) -> Progress {
         self.await_responses()?;
         self.cluster.perform(request);
         self.await_responses()

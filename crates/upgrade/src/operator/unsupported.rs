@@ -7,12 +7,12 @@ use invariants::{ExitJustification, ProcessExit};
 use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::KRAFT_VERSION;
-use scenario::action::{ClientAction, DiskAction, Format, Nodes, ProcessAction, ReformatPolicy};
+use scenario::action::{ClientAction, DiskAction, Format, Nodes, ReformatPolicy};
 use scenario::condition::Fact;
 use scenario::verbs::assertion::Assertion;
-use search::workload::{remove_voter, upgrade_request};
+use search::workload::{crash, remove_voter, upgrade_request};
 
-use super::Operator;
+use super::{Operator, PathEnded, Progress};
 use crate::expected::ExpectedState;
 use crate::preamble;
 use crate::step::{Step, UnsupportedStep};
@@ -28,7 +28,7 @@ fn violation_count(run: &Run) -> usize {
 }
 
 impl Operator<'_> {
-    pub(super) fn take_unsupported(&mut self, step: UnsupportedStep) -> Option<()> {
+    pub(super) fn take_unsupported(&mut self, step: UnsupportedStep) -> Progress {
         self.aftermath = Some(Aftermath::default());
         match step {
             UnsupportedStep::FirstStart => self.start_all(),
@@ -39,28 +39,28 @@ impl Operator<'_> {
                 self.try_request(upgrade_request(KRAFT_VERSION, "1", Execution::Apply))
             }
             UnsupportedStep::RemoveLastVoter => {
-                self.try_request(remove_voter(self.cluster.run.leader()?))
+                self.try_request(remove_voter(self.cluster.run.leader().ok_or(PathEnded)?))
             }
             UnsupportedStep::ReformatMajority => self.reformat_majority(),
             UnsupportedStep::ReformatLeader => {
-                let leader = self.cluster.run.leader()?;
+                let leader = self.cluster.run.leader().ok_or(PathEnded)?;
                 self.cluster.director.disable_restart(leader);
-                self.cluster
-                    .perform(ProcessAction::Crash(Nodes::single(leader)));
+                self.cluster.perform(crash(leader));
                 self.erase(&[leader]);
                 self.start_until_violation(&[leader])
             }
         }
     }
 
-    fn try_request(&mut self, request: ClientAction) -> Option<()> {
+    fn try_request(&mut self, request: ClientAction) -> Progress {
         self.send_alone(request)?;
-        self.aftermath.as_mut()?.was_refused = !self.cluster.run.last_request_succeeded();
-        Some(())
+        self.aftermath.get_or_insert_default().was_refused =
+            !self.cluster.run.last_request_succeeded();
+        Ok(())
     }
 
     /// In half of the runs, the other voters are down too, and return later.
-    fn reformat_majority(&mut self) -> Option<()> {
+    fn reformat_majority(&mut self) -> Progress {
         let mut voters: Vec<_> = self.goal.voters.iter().copied().collect();
         self.rng.shuffle(&mut voters);
         let majority = voters.len() / 2 + 1;
@@ -68,7 +68,7 @@ impl Operator<'_> {
             voters.truncate(majority);
         }
         let stopped = Nodes::from_ids(voters.clone());
-        self.operator().stop(&stopped, None).ok()?;
+        self.operator().stop(&stopped, None)?;
         let (erased, others) = voters.split_at(majority);
         self.erase(erased);
         self.start_until_violation(erased)?;
@@ -85,13 +85,13 @@ impl Operator<'_> {
     }
 
     /// The path ends at the first violation: once committed records are gone, almost every other check fails too.
-    fn start_until_violation(&mut self, ids: &[NodeId]) -> Option<()> {
+    fn start_until_violation(&mut self, ids: &[NodeId]) -> Progress {
         let before = violation_count(&self.cluster.run);
         for id in ids {
             self.cluster.start(*id, self.goal.release);
         }
         let is_violated = |run: &Run| violation_count(run) > before;
-        (ids.is_empty() || !self.cluster.run_until(ELECTION_TIME, is_violated)).then_some(())
+        (ids.is_empty() || !self.cluster.run_until(ELECTION_TIME, is_violated)).ok_or(PathEnded)
     }
 
     /// Ends a step from the unsupported one on. `before` is the state that a refusal must keep. `released` is the aftermath of the run
@@ -101,8 +101,8 @@ impl Operator<'_> {
         operation: UnsupportedOperation,
         before: &ExpectedState,
         released: Option<&Aftermath>,
-    ) -> Option<()> {
-        let was_refused = self.aftermath.as_ref()?.was_refused;
+    ) -> Progress {
+        let was_refused = self.aftermath.get_or_insert_default().was_refused;
         let (wanted, healthy) = if was_refused {
             (before, ClusterState::Refused)
         } else {
@@ -123,9 +123,9 @@ impl Operator<'_> {
             recovery?;
             state = healthy;
         }
-        let aftermath = self.aftermath.as_mut()?;
+        let aftermath = self.aftermath.get_or_insert_default();
         aftermath.state = aftermath.state.max(Some(state));
-        Some(())
+        Ok(())
     }
 
     /// `None` if the cluster is healthy, and in the `wanted` state.
@@ -148,12 +148,14 @@ impl Operator<'_> {
     }
 
     /// Records the exits that `is_excused`, also as expectations of the scenario. Any other exit ends the path.
-    fn excuse_exits(&mut self, is_excused: impl Fn(&ProcessExit) -> bool) -> Option<()> {
-        let aftermath = self.aftermath.as_mut()?;
+    fn excuse_exits(&mut self, is_excused: impl Fn(&ProcessExit) -> bool) -> Progress {
+        let aftermath = self.aftermath.get_or_insert_default();
         let exits = self.cluster.run.observer().invariants().process_exits();
         let new_exits = exits[aftermath.exits.len()..].to_vec();
         for exit in &new_exits {
-            let (node, reason) = (exit.violation.node).zip(exit.violation.breach.exit_reason())?;
+            let (node, reason) = (exit.violation.node)
+                .zip(exit.violation.breach.exit_reason())
+                .ok_or(PathEnded)?;
             // A fault of this step or an earlier one has caused it, and the node was restarted.
             if exit.justification == Some(ExitJustification::DiskFault) {
                 aftermath.exits.push(reason);
@@ -165,7 +167,7 @@ impl Operator<'_> {
                     let is_running = Fact::Running(Nodes::single(node));
                     self.cluster.expect(is_running, "LIVE-3");
                 }
-                return None;
+                return Err(PathEnded);
             }
             aftermath.exits.push(reason);
             if !self.cluster.run.is_up(node) {
@@ -173,6 +175,6 @@ impl Operator<'_> {
                 self.cluster.record(Assertion::Expect(has_exited, None));
             }
         }
-        Some(())
+        Ok(())
     }
 }
