@@ -377,7 +377,7 @@ fn have_different_cluster_ids(inputs: &[InputNode]) -> bool {
 
 /// Rejects an unformatted node, unless it exits before Kafka starts. Only for nodes that an unknown command or image may format.
 fn check_formatted(input: &InputNode) -> Result<(), Diagnosis> {
-    if input.input.exit.is_some() || input.found.iter().any(NodeFile::is_meta_properties) {
+    if input.facts.exit.is_some() || input.found.iter().any(NodeFile::is_meta_properties) {
         return Ok(());
     }
     Err(Diagnosis::new(format!(

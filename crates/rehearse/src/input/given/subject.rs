@@ -42,7 +42,7 @@ pub struct InputNode {
     /// Whether one of its directories holds `.lock`, which is not copied to the simulated disk.
     pub has_lock_file: bool,
     /// What its directories and its entry point have shown. [`Self::take_input`] adds the rest.
-    pub(super) input: NodeInput,
+    pub(super) facts: NodeInput,
     pub(super) source: NodeSource,
 }
 
@@ -115,7 +115,7 @@ impl InputNode {
             masking: archive.map_or_default(|archive| archive.masking),
             found: initial_files,
             has_lock_file: !lock_notes.is_empty(),
-            input: NodeInput {
+            facts: NodeInput {
                 unread_folders: summaries.unreadable,
                 unloaded_copies: copies.iter().map(|copy| disk::path::clean(copy)).collect(),
                 has_links,
@@ -145,7 +145,7 @@ impl InputNode {
         unverified_services: &[String],
         now_ms: Option<i64>,
     ) -> NodeInput {
-        let input = std::mem::take(&mut self.input);
+        let facts = std::mem::take(&mut self.facts);
         let was_running = self.collection.map(|collection| collection.was_running);
         let service = self.setting("node.id").service;
         let image = self.source.entry_point_image();
@@ -167,8 +167,8 @@ impl InputNode {
             cluster_id_variable: image
                 .and_then(|image| image.cluster_id_variables().last().copied()),
             is_formatted_in_memory: in_memory.count()
-                > on_disk.count() + input.other_directories.len(),
-            ..input
+                > on_disk.count() + facts.other_directories.len(),
+            ..facts
         };
         node.notes.retain(|note| !node.lock_notes.contains(note));
         for unchecked in self.source.not_checked.drain(..) {
@@ -225,9 +225,9 @@ impl InputNode {
         match self.source.storage_of(dir) {
             Mount::Volume { name, .. } => format!("it is in the Docker volume {name}"),
             Mount::Anonymous => "it is in an anonymous Docker volume".to_owned(),
-            _ if !self.input.other_directories.is_empty() => format!(
+            _ if !self.facts.other_directories.is_empty() => format!(
                 "no such directory, but the node also has files in {}: check {}",
-                self.input.other_directories.join(", "),
+                self.facts.other_directories.join(", "),
                 self.setting("log.dirs")
             ),
             Mount::Container | Mount::Tmpfs => {
