@@ -4,7 +4,6 @@ use std::time::{Duration, Instant};
 
 use releases::ActiveRule;
 use serde::Serialize;
-use terminal::Diagnosis;
 
 use crate::campaign::Campaign;
 use crate::control::Control;
@@ -55,10 +54,10 @@ pub struct Runner {
 }
 
 impl Runner {
-    /// Creates a runner with `jobs` threads, or one per processor by default, and an optional time limit.
-    pub fn new(jobs: Option<u16>, time_limit: Option<Duration>) -> Result<Self, Diagnosis> {
-        Ok(Runner {
-            jobs: Jobs::new(jobs)?,
+    /// Creates a runner with an optional time limit, which begins now.
+    pub fn new(jobs: Jobs, time_limit: Option<Duration>) -> Self {
+        Runner {
+            jobs,
             deadline: time_limit.and_then(|time_limit| Instant::now().checked_add(time_limit)),
             shrink_reserve: Duration::ZERO,
             has_failed: AtomicBool::new(false),
@@ -67,7 +66,7 @@ impl Runner {
             until_saturated: false,
             rules: Vec::new(),
             on_slow_seed: |_, _| (),
-        })
+        }
     }
 
     /// Whether the deadline has been reached. Once a seed has failed, the deadline is earlier by [`Self::shrink_reserve`].

@@ -158,4 +158,16 @@ mod tests {
     fn the_arguments_are_well_formed() {
         super::Cli::command().debug_assert();
     }
+
+    #[test]
+    fn every_parallel_command_has_the_same_jobs_option() {
+        let root = super::Cli::command();
+        for name in "run explore merge exhaust shrink sweep matrix test-plan".split(' ') {
+            let command = root.find_subcommand(name).unwrap().clone();
+            let error = command
+                .try_get_matches_from([name, "--jobs=0"])
+                .unwrap_err();
+            assert!(error.to_string().contains("1..=1024"), "{name}: {error}");
+        }
+    }
 }

@@ -19,6 +19,7 @@ pub mod drive;
 mod given_args;
 mod help;
 pub mod jars_args;
+mod jobs_args;
 pub mod log_args;
 mod output;
 pub mod output_args;

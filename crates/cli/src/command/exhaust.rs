@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
-use campaign::jobs::{Jobs, MAX_JOBS};
+use campaign::jobs::Jobs;
 use clap::Args;
 use determinism::Time;
 use engine::playback::Options;
@@ -28,6 +28,7 @@ use super::bench::process::peak_rss_bytes;
 use super::run::render::print_search_warnings;
 use super::{observe, outcomes};
 use crate::accept::AcceptArgs;
+use crate::jobs_args::JobsArgs;
 use crate::output::{check_output_file, reject};
 use crate::release_args::{OverrideArgs, release_parser};
 use crate::verdict::{CommandOutcome, VerdictArgs};
@@ -101,9 +102,8 @@ pub struct ExhaustArgs {
     /// Write the counterexample, or a path that fails an expectation, as a scenario
     #[arg(long, value_name = "FILE")]
     pub write: Option<PathBuf>,
-    /// Number of worker threads; the default is the number of processors
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
-    pub jobs: Option<u16>,
+    #[command(flatten)]
+    jobs: JobsArgs,
     /// The output format.
     #[command(flatten)]
     pub output: VerdictArgs,
@@ -141,7 +141,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let (flags, source) = (variant.flags() + &args.accept.flag(), variant.source);
     args.vary.check_release(args.kafka)?;
     args.observe.check(&source)?;
-    let (jobs, started_at) = (Jobs::new(args.jobs)?, Instant::now());
+    let (jobs, started_at) = (args.jobs.start()?, Instant::now());
     let mut options = args.overrides.options(args.kafka)?;
     options.questions = args.observe.questions();
     let (scenario, inputs) = match parse_with_files(&source) {

@@ -118,7 +118,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     let args = &args.resolve_releases()?;
     let builds = args.builds();
     let time_limit = args.length;
-    let mut runner = Runner::new(args.jobs, time_limit)?;
+    let mut runner = Runner::new(args.jobs.start()?, time_limit);
     runner.on_slow_seed = render::warn_slow_seed;
     if args.writes_failures() || args.baseline.is_some() && args.shard.is_none() {
         runner.shrink_reserve = time_limit.unwrap_or_default() / 4;

@@ -12,7 +12,7 @@ mod verdicts;
 
 use std::path::PathBuf;
 
-use campaign::jobs::{Jobs, MAX_JOBS};
+use campaign::jobs::Jobs;
 use clap::Args;
 use engine::judge::Batch;
 use itertools::Itertools as _;
@@ -27,6 +27,7 @@ use super::outcomes;
 use super::run::html::HtmlOptions;
 use crate::accept::AcceptArgs;
 use crate::builds::{self, Builds};
+use crate::jobs_args::JobsArgs;
 use crate::release_args::release_or_jars_parser;
 use crate::verdict::{CommandOutcome, VerdictArgs, exit_status, headline};
 
@@ -54,9 +55,8 @@ pub struct MatrixArgs {
     /// Write the matrix as an HTML report, too: each cell opens its run
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
-    /// Number of worker threads; the default is the number of processors
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
-    pub jobs: Option<u16>,
+    #[command(flatten)]
+    jobs: JobsArgs,
     /// The output format.
     #[command(flatten)]
     pub output: VerdictArgs,
@@ -64,7 +64,7 @@ pub struct MatrixArgs {
 
 /// Runs the command.
 pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let (jobs, command_line) = (Jobs::new(args.jobs)?, &console.typed);
+    let (jobs, command_line) = (args.jobs.start()?, &console.typed);
     let mut args = args.clone();
     let builds = Builds::unify(&mut args.kafka);
     if !builds.is_empty() && !args.rules.is_empty() {

@@ -26,7 +26,6 @@ mod varied;
 
 use std::path::Path;
 
-use campaign::jobs::Jobs;
 use engine::judge::{Doubt, FailureKey, RunKind};
 use engine::playback::{Options, States};
 use files::json::Secrets;
@@ -74,7 +73,7 @@ pub(crate) fn run_sources(
     if let Some(seeds) = args.seeds {
         let template = "{bar:30} {pos}/{len} seeds, {per_sec}, {eta} left";
         let progress = progress_bar(seeds.count() * reports.len() as u64, template);
-        seeds::run_all(&mut reports, seeds, &Jobs::new(args.jobs)?, &|| {
+        seeds::run_all(&mut reports, seeds, &args.jobs.start()?, &|| {
             progress.inc(1);
         });
     }

@@ -7,7 +7,6 @@ mod shrinker;
 
 use std::path::PathBuf;
 
-use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 use engine::describe::shell;
 use engine::playback::Options;
@@ -30,6 +29,7 @@ use crate::builds::Builds;
 use crate::command::rerun_args::RerunArgs;
 use crate::given_args::GivenArgs;
 use crate::jars_args::{self, JarsArgs};
+use crate::jobs_args::JobsArgs;
 use crate::output::{check_output_file, reject};
 use crate::output_args::{OutputArgs, OutputFormat};
 
@@ -74,9 +74,8 @@ pub struct ShrinkArgs {
     /// Write the scenario into a new file instead of printing it
     #[arg(long, value_name = "FILE")]
     pub write: Option<PathBuf>,
-    /// Number of worker threads; the default is the number of processors
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
-    pub jobs: Option<u16>,
+    #[command(flatten)]
+    jobs: JobsArgs,
     /// The releases that run real Kafka jars.
     #[command(flatten)]
     pub jars: JarsArgs,
@@ -100,12 +99,12 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
     let jar_releases: &[Release] = &[&args.jars.bound, rerun.jars().as_slice()].concat();
     let builds = Builds::new(jar_releases.iter().copied());
     if args.scenario.is_dir() && args.write.is_none() && jar_releases.is_empty() {
-        let search = (&Jobs::new(args.jobs)?, args.effort.effort);
+        let search = (&args.jobs.start()?, args.effort.effort);
         return folder::shrink_folder(&args.scenario, rerun, search, args.output.format(), console);
     }
     check_output_file(args.write.as_deref(), "--write")?;
     let (source, lines) = &rerun.apply(scenarios::find_one(&args.scenario)?)?;
-    let jobs = Jobs::new(args.jobs)?;
+    let jobs = args.jobs.start()?;
     let shrunk = shrink((source, lines), jar_releases, &jobs, args.effort.effort);
     builds.check()?;
     let shrunk = match shrunk {

@@ -8,7 +8,6 @@ mod varied;
 
 use std::path::Path;
 
-use campaign::jobs::Jobs;
 use engine::describe::escape_unprintable;
 use engine::playback::Options;
 use files::json::Secrets;
@@ -39,7 +38,7 @@ pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError
     let source = scenarios::find_one(&args.scenario)?;
     args.vary.check_release(args.kafka)?;
     args.observe.check(&source)?;
-    let (jobs, mut options) = (Jobs::new(args.jobs)?, args.overrides.options(args.kafka)?);
+    let (jobs, mut options) = (args.jobs.start()?, args.overrides.options(args.kafka)?);
     options.questions = args.observe.questions();
     let builds = Builds::new(args.jars.bound.iter().copied().chain(args.kafka));
     let setting = (&options, &jobs, &builds);

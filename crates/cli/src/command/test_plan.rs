@@ -6,7 +6,6 @@ mod row;
 
 use std::path::PathBuf;
 
-use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 use engine::judge::Batch;
 use engine::playback::Options;
@@ -18,6 +17,7 @@ use self::cases::{Case, Part};
 use self::row::Runner;
 use super::outcomes;
 use crate::accept::AcceptArgs;
+use crate::jobs_args::JobsArgs;
 use crate::release_args::{OverrideArgs, release_parser};
 use crate::verdict::{CommandOutcome, VerdictArgs};
 
@@ -48,9 +48,8 @@ pub struct TestPlanArgs {
     /// Write the scenario of each test into this new folder
     #[arg(long, value_name = "DIR")]
     write: Option<PathBuf>,
-    /// Number of worker threads; the default is the number of processors
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
-    jobs: Option<u16>,
+    #[command(flatten)]
+    jobs: JobsArgs,
     /// The output format.
     #[command(flatten)]
     pub output: VerdictArgs,
@@ -66,7 +65,7 @@ pub fn run(args: &TestPlanArgs, console: &mut Console) -> Result<Exit, CommandEr
     let mut cases = cases::all(release)?;
     cases.retain(|case| args.only.is_empty() || args.only.contains(&case.part));
     let runner = Runner {
-        jobs: Jobs::new(args.jobs)?,
+        jobs: args.jobs.start()?,
         accepted: args.accept.resolve()?,
     };
     if let Some(dir) = &args.write {

@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use campaign::jobs::MAX_JOBS;
 use campaign::shard::Shard;
 use campaign::{ProfileKind, Seeds, UNBOUNDED};
 use clap::Args;
@@ -19,6 +18,7 @@ use super::release_set::ReleaseSet;
 use crate::command::outcomes;
 use crate::command::shrink::EffortArgs;
 use crate::given_args::one_of;
+use crate::jobs_args::JobsArgs;
 use crate::log_args::LogArgs;
 use crate::release_args::OverrideArgs;
 use crate::trace_args::TraceArgs;
@@ -129,9 +129,8 @@ pub struct ExploreArgs {
     /// The file of the shard
     #[arg(long, value_name = "FILE", requires = "shard")]
     pub out: Option<PathBuf>,
-    /// Number of worker threads; the default is the number of processors
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
-    pub jobs: Option<u16>,
+    #[command(flatten)]
+    pub(super) jobs: JobsArgs,
     /// The releases that the nodes run (kraftsim explain lists them); with several releases, each node gets one of them. The
     /// default is the newest release. jars:DIR is a release whose controllers are
     /// Kafka's own classes in DIR, which can be a class path or a version, and needs a JDK 25 or later

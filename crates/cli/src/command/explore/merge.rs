@@ -71,7 +71,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         check_folder(&args.failures, "--failures")?;
     }
     let campaign = args.campaign()?;
-    let mut runner = Runner::new(merge.jobs, None)?;
+    let mut runner = Runner::new(merge.jobs.start()?, None);
     runner.controls = args.controls()?;
     runner.gate = args.gate()?;
     let build_matches = runner.jobs.map(files.iter().collect(), |(_, file)| {

@@ -7,13 +7,13 @@ use super::report::RunReport;
 use super::{insertion, keep, report, seeds, timed_faults};
 use crate::accept::AcceptArgs;
 use crate::jars_args::{self, JarsArgs};
+use crate::jobs_args::JobsArgs;
 use crate::log_args::LogArgs;
 use crate::release_args::{OverrideArgs, release_or_jars_parser};
 use crate::trace_args::TraceArgs;
 use crate::vary::Variant;
 use crate::verdict::VerdictArgs;
 use campaign::Seeds;
-use campaign::jobs::MAX_JOBS;
 use clap::Args;
 use engine::playback::Options;
 use files::json::Secrets;
@@ -60,9 +60,8 @@ pub struct RunArgs {
     /// What the runs of --seeds are grouped by.
     #[command(flatten)]
     pub observe: crate::command::observe::ObserveArgs,
-    /// Number of worker threads; the default is the number of processors
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
-    pub jobs: Option<u16>,
+    #[command(flatten)]
+    pub(super) jobs: JobsArgs,
     /// Repeat the run that --seeds makes with this seed; the output is not compared then
     #[arg(long = "seed", value_name = "SEED", conflicts_with_all = ["bless", "seeds"])]
     pub schedule: Option<u64>,

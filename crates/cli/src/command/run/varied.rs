@@ -1,6 +1,5 @@
 //! `run --vary`: runs a scenario with each combination of values.
 
-use campaign::jobs::Jobs;
 use engine::playback::Options;
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
@@ -26,7 +25,7 @@ pub(super) fn run(
         ("--transcript", args.transcript),
         ("--trace", args.trace.is_on()),
     ])?;
-    let (variants, jobs) = (args.vary.variants(&sources[0])?, Jobs::new(args.jobs)?);
+    let (variants, jobs) = (args.vary.variants(&sources[0])?, args.jobs.start()?);
     variants.iter().try_for_each(Variant::check_scenario)?;
     let runs_each = 1 + args.seeds.map_or(0, campaign::Seeds::count);
     let template = "{bar:30} {pos}/{len} runs, {eta} left";

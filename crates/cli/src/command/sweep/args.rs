@@ -2,10 +2,10 @@
 
 use crate::accept::AcceptArgs;
 use crate::command::exhaust::start;
+use crate::jobs_args::JobsArgs;
 use crate::release_args::{OverrideArgs, release_or_jars_parser};
 use crate::vary::VaryArgs;
 use crate::verdict::VerdictArgs;
-use campaign::jobs::MAX_JOBS;
 use clap::{Args, ValueEnum};
 use releases::Release;
 use std::path::PathBuf;
@@ -62,9 +62,8 @@ pub struct SweepArgs {
     /// Write an HTML report with the first run of each outcome: one file that needs no network
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
-    /// Number of worker threads; the default is the number of processors
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
-    pub jobs: Option<u16>,
+    #[command(flatten)]
+    pub(super) jobs: JobsArgs,
     /// The output format.
     #[command(flatten)]
     pub output: VerdictArgs,

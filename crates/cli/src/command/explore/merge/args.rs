@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use campaign::LedgerFiles;
-use campaign::jobs::MAX_JOBS;
 use clap::Args;
 
 use crate::command::shrink::EffortArgs;
+use crate::jobs_args::JobsArgs;
 use crate::verdict::VerdictArgs;
 
 const AFTER_HELP: &str = "\
@@ -45,9 +45,8 @@ pub struct MergeArgs {
     /// Write an HTML report with each distinct failure
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
-    /// Number of worker threads; the default is the number of processors
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
-    pub jobs: Option<u16>,
+    #[command(flatten)]
+    pub(super) jobs: JobsArgs,
     /// The output format.
     #[command(flatten)]
     pub output: VerdictArgs,
