@@ -18,6 +18,7 @@ mod tickets;
 use clap::Args;
 use invariants::known_failures::findings;
 use invariants::{Invariants, Skip};
+use rehearse::verdict::Accepted;
 use releases::{KnownBug, Mutant, Release, RuleRow};
 use serde_json::{Value, json};
 use terminal::{CommandError, Console, Diagnosis, Exit};
@@ -171,7 +172,17 @@ fn is_log_line(text: &str) -> bool {
     text.split_whitespace().count() > 1
 }
 
+/// Whether only `rehearse` and `diagnose` know this name, which their `--accept` takes.
+fn is_problem_name(name: &str) -> bool {
+    Accepted::named(&[name]).is_ok() && crate::accept::parse_name(name).is_err()
+}
+
 fn unknown_name_error(name: &str) -> Diagnosis {
+    if is_problem_name(name) {
+        return Diagnosis::new("this is the name of a problem that `rehearse` or `diagnose` reports")
+            .found(name)
+            .advice("their output describes it, with its cause and what to do; --accept takes the name (docs/upgrades.md, \"In a pipeline\")");
+    }
     let nearest = index::nearest_names(name);
     if nearest.is_empty() && is_log_line(name) {
         return Diagnosis::new("this line contains no known error")
@@ -230,5 +241,18 @@ fn document(topic: &Topic) -> Value {
         Topic::Invariants(invariants) => document::invariants(invariants),
         Topic::Rule(rows) | Topic::Activation(rows) => document::rules(rows),
         Topic::Description(name, summary) => document::description(name, summary),
+    }
+}
+
+#[test]
+fn the_name_of_a_problem_leads_to_the_commands_that_describe_it() {
+    for (name, is_problem) in [
+        ("no-controller", true),
+        ("not-formatted-warning", true),
+        ("no-controler", false),
+        ("all", false),
+    ] {
+        let error = find(Some(name)).err().unwrap().to_string();
+        assert_eq!(error.contains("`rehearse`"), is_problem, "{error}");
     }
 }
