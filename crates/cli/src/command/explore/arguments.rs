@@ -118,7 +118,8 @@ pub struct ExploreArgs {
     /// The options for coverage tracking and for resuming a campaign.
     #[command(flatten)]
     pub counting: CoverageArgs,
-    /// Run only part I of N of the seeds, and store the result for `kraftsim merge`. The same command continues a shard that was killed
+    /// Run only part I of N of the seeds, and store the result for `kraftsim merge`. The same command continues a shard that was killed.
+    /// A shard takes no --json, --report, --coverage or --failures: give those to `kraftsim merge`
     #[arg(
         long,
         value_name = "I/N",
@@ -422,5 +423,20 @@ mod tests {
         }
         let count = Situation::ALL.len();
         assert_eq!(count, 10, "the help says ten situations");
+    }
+
+    #[test]
+    fn the_help_of_a_shard_names_the_options_that_are_for_merge() {
+        let command = ExploreArgs::augment_args(clap::Command::new("explore"));
+        let shard = command
+            .get_arguments()
+            .find(|arg| arg.get_id() == "shard")
+            .unwrap();
+        let help = shard.get_help().unwrap().to_string();
+        let conflicts = command.get_arg_conflicts_with(shard);
+        for id in ["json", "report", "coverage", "failures"] {
+            assert!(conflicts.iter().any(|arg| arg.get_id() == id), "{id}");
+            assert!(help.contains(&format!("--{id}")), "{help}");
+        }
     }
 }
