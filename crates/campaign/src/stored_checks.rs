@@ -70,7 +70,8 @@ impl StoredChecks {
         let causes = KNOWN_BUGS
             .iter()
             .map(|bug| bug.id)
-            .chain(findings().map(|(name, _)| name));
+            .chain(findings().map(|(name, _)| name))
+            .chain(invariants::bugs_of_real_nodes());
         let names: BTreeSet<&'static str> = invariants.chain(causes).collect();
         let intern = |name: &String| names.get(name.as_str()).copied();
         let mut check_details = CheckSummary::default();
@@ -98,4 +99,14 @@ impl StoredChecks {
         }
         checks
     }
+}
+
+#[test]
+fn a_bug_of_real_nodes_stays_the_cause_of_its_violation() {
+    let mut checks = Checks::default();
+    let causes = invariants::bugs_of_real_nodes().collect();
+    checks.add_violated("LIN-3", Status::Accepted, [causes].into());
+    let stored = StoredChecks::of(&checks);
+    let restored = stored.to_checks(std::iter::empty(), |_| false);
+    assert_eq!(StoredChecks::of(&restored), stored);
 }

@@ -170,4 +170,18 @@ mod tests {
             assert!(error.to_string().contains("1..=1024"), "{name}: {error}");
         }
     }
+
+    #[test]
+    fn explore_shrinks_the_failure_of_a_mutant() {
+        let folder = tempfile::tempdir().unwrap();
+        let line = "explore --profile bootstrap --with MUTANT-VOTE-NOT-STORED --seeds 2..4 --effort 5000 --jobs 1 --failures";
+        let args: Vec<_> = line.split(' ').chain(folder.path().to_str()).collect();
+        crate::command_line::testing::output(&args);
+        let file = std::fs::read(folder.path().join("DUR-2-vote-not-stored/failure.json"));
+        let failure: serde_json::Value = serde_json::from_slice(&file.unwrap()).unwrap();
+        assert!(
+            failure["commands"].as_u64() < failure["commands_before"].as_u64(),
+            "{failure}"
+        );
+    }
 }

@@ -8,8 +8,6 @@ use engine::describe::{counted, shell};
 use files::format_version;
 use files::limits::MAX_CONFIG_BYTES;
 use files::new_folder::{NewFolder, WriteError};
-use invariants::known_failures::findings;
-use releases::KNOWN_BUGS;
 use search::{InputFiles, ShrunkScenario};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -203,9 +201,12 @@ fn shrink_failure(
     shrinker: &Shrinker<'_>,
 ) -> Result<(RunReport, Option<ShrunkScenario>, RunReport), Diagnosis> {
     let replay = &campaign.replay(failure.earliest);
-    let names = KNOWN_BUGS.iter().map(|bug| bug.id);
-    let mut bugs: Vec<&str> = names.chain(findings().map(|(name, _)| name)).collect();
-    bugs.retain(|name| failure.violation.known_bugs.iter().any(|bug| bug == name));
+    let bugs: Vec<&str> = failure
+        .violation
+        .known_bugs
+        .iter()
+        .map(String::as_str)
+        .collect();
     let original = as_scenario::run_without_causes(args, replay)?;
     if failure.violation.is_logged_fault() {
         return Ok((original, None, as_scenario::run_as_scenario(args, replay)?));
