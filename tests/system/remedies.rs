@@ -90,7 +90,7 @@ fn every_workaround_that_is_tried_helps_in_some_random_runs() {
         )
         .ok()?;
         Some(
-            campaign::Campaign::from_exploration(exploration, false)
+            campaign::Campaign::from_exploration(exploration)
                 .replay(seed)
                 .scenario,
         )

@@ -12,21 +12,17 @@ impl Summary {
     /// first seed runs once more.
     pub fn judge_again(&mut self, campaign: &Campaign) {
         let before = self.batch.clone();
-        self.batch.accept(campaign.accepted());
+        self.batch.accept(&campaign.accepted);
         let keys = self.batch.as_one_run().failures;
-        let accepted = keys.iter().filter(|key| key.is_accepted());
-        let accepted: Vec<_> = accepted.map(FailureKey::names).collect();
+        let accepted: Vec<_> = keys
+            .iter()
+            .filter(|key| key.is_accepted())
+            .map(FailureKey::names)
+            .collect();
         let fails = |record: &ViolationRecord| !accepted.contains(&record.known_bugs);
         self.distinct.retain(|failure| fails(&failure.violation));
         for result in &mut self.failures {
-            result.keep_violations(
-                result
-                    .violations
-                    .iter()
-                    .filter(|name| fails(name))
-                    .cloned()
-                    .collect(),
-            );
+            result.retain_violations(fails);
         }
         self.failures.retain(crate::SeedResult::has_failed);
         self.checks.accept_all_except([]);
@@ -49,10 +45,9 @@ impl Summary {
                 group,
                 accepted().flat_map(FailureKey::names),
             );
-        }
-        for (kind, _) in self.batch.kinds() {
-            let failures = kind.failures.iter().filter(|key| !key.is_accepted());
-            failures.for_each(|key| self.checks.fail(key));
+            for key in kind.failures.iter().filter(|key| !key.is_accepted()) {
+                self.checks.fail(key);
+            }
         }
     }
 

@@ -13,37 +13,40 @@ use releases::Release;
 use crate::result::{BuildRun, SeedResult, ViolationRecord, to_strings};
 
 impl SeedResult {
-    /// Records the failures of a run on real Kafka jars, each with its signature. `judgement` has decided which known causes are
-    /// accepted, so `accepted` matters only for the signatures in it.
+    /// If any of the `releases` runs real Kafka jars, records the failures with their signatures. `judgement` has decided which known
+    /// causes are accepted, so `accepted` matters only for the signatures in it.
     pub(crate) fn record_jar_violations(
         &mut self,
         judgement: &Judgement,
         releases: &[Release],
         accepted: &AcceptedBugs,
     ) {
+        if !releases.iter().copied().any(Release::runs_on_jars) {
+            return;
+        }
         self.outputs.clone_from(&judgement.check_summary().outputs);
-        let confirmed = |entry: &JudgedViolation| entry.causes.clone().unwrap_or_default();
         let records = distinct(judgement.failures()).into_iter().map(|entry| {
             let violation = &entry.violation;
             ViolationRecord {
                 signature: signature(violation),
                 likely_causes: to_strings(likely_causes(entry, judgement, releases)),
-                ..ViolationRecord::of(violation, to_strings(confirmed(entry)))
+                ..ViolationRecord::of(violation, to_strings(judgement.causes_of(entry)))
             }
         });
         self.violations = records.collect();
         let is_of_accepted_event = |fault: &LoggedFault| {
-            let mut accepted = judgement.with_status(Status::Accepted);
-            accepted.any(|entry| {
+            judgement.with_status(Status::Accepted).any(|entry| {
                 (entry.violation.at, entry.violation.node) == (fault.at, Some(fault.node))
             })
         };
-        let faults = judgement.logged_faults().iter();
-        let faults = faults.filter(|fault| !is_of_accepted_event(fault));
-        let faults = faults.map(|fault| ViolationRecord {
-            likely_causes: likely_causes_of(fault, &self.violations),
-            ..ViolationRecord::of_fault(fault)
-        });
+        let faults = judgement
+            .logged_faults()
+            .iter()
+            .filter(|fault| !is_of_accepted_event(fault))
+            .map(|fault| ViolationRecord {
+                likely_causes: likely_causes_of(fault, &self.violations),
+                ..ViolationRecord::of_fault(fault)
+            });
         let mut records = self.violations.iter().cloned().chain(faults).collect();
         self.excused
             .extend(remove_accepted_signatures(&mut records, accepted));
@@ -82,8 +85,9 @@ pub(crate) fn remove_accepted_signatures(
         return Vec::new();
     };
     let is_accepted = |record: &mut ViolationRecord| {
-        let mut names = names.iter();
-        names.any(|name| signature_covers(name, &record.signature))
+        names
+            .iter()
+            .any(|name| signature_covers(name, &record.signature))
     };
     let removed: Vec<_> = records.extract_if(.., is_accepted).collect();
     // One event can violate several invariants, so also remove the violations with the same time and node as an accepted one.
@@ -110,11 +114,12 @@ fn likely_causes(
         return causes;
     }
     let onset = earliest_onset(&entry.violation);
-    let earlier = judgement.violations();
-    let earlier = earlier.filter(|other| earliest_onset(&other.violation) <= onset);
+    let earlier = judgement
+        .violations()
+        .filter(|other| earliest_onset(&other.violation) <= onset);
     let causes: BTreeSet<_> = earlier.flat_map(own_causes).collect();
-    let causes = causes.into_iter();
     causes
+        .into_iter()
         .filter(|cause| is_known_consequence(cause, &entry.violation))
         .collect()
 }
@@ -126,9 +131,10 @@ fn likely_causes_of(fault: &LoggedFault, violations: &[ViolationRecord]) -> Vec<
         return vec!["an injected disk error".to_owned()];
     }
     let event = (fault.at.as_micros(), Some(fault.node.0));
-    let mut records = violations.iter();
-    let record = records.find(|record| (record.at_us, record.node) == event);
-    record.map_or(Vec::new(), |record| record.likely_causes.clone())
+    let record = violations
+        .iter()
+        .find(|record| (record.at_us, record.node) == event);
+    record.map_or_default(|record| record.likely_causes.clone())
 }
 
 /// The earliest time at which a violation can have begun. The invariant DUR-3 (memory matches the log) is checked only once per

@@ -1,5 +1,5 @@
 use std::collections::BTreeSet;
-use std::fmt::Write as _;
+
 use std::sync::Arc;
 
 use engine::judge::AcceptedBugs;
@@ -16,7 +16,7 @@ use crate::upgrades::GeneratedPaths;
 #[derive(Clone, Debug)]
 pub struct Campaign {
     kind: Kind,
-    accepted: AcceptedBugs,
+    pub(crate) accepted: AcceptedBugs,
 }
 
 #[derive(Clone, Debug)]
@@ -55,13 +55,17 @@ fn round_robin(profiles: Vec<(&str, Exploration, usize)>) -> Vec<Slot> {
 }
 
 impl Campaign {
-    /// A campaign that injects faults into clusters. With `new_only`, it accepts every known bug.
-    pub fn from_exploration(exploration: Exploration, new_only: bool) -> Self {
-        let slot = Slot {
+    fn of(kind: Kind) -> Self {
+        let accepted = AcceptedBugs::NONE;
+        Campaign { kind, accepted }
+    }
+
+    /// A campaign that injects faults into clusters.
+    pub fn from_exploration(exploration: Exploration) -> Self {
+        Campaign::of(Kind::Faults(vec![Slot {
             label: String::new(),
             exploration: Arc::new(exploration),
-        };
-        Campaign::from_slots(vec![slot], new_only)
+        }]))
     }
 
     /// A campaign over several profiles, each with its name and its number of slots in the round-robin. A seed produces
@@ -70,28 +74,14 @@ impl Campaign {
     /// # Panics
     ///
     /// Panics if no profile has a slot.
-    pub fn from_profiles(profiles: Vec<(&str, Exploration, usize)>, new_only: bool) -> Self {
-        Campaign::from_slots(round_robin(profiles), new_only)
-    }
-
-    fn from_slots(slots: Vec<Slot>, new_only: bool) -> Self {
-        let accepted = if new_only {
-            AcceptedBugs::All
-        } else {
-            AcceptedBugs::NONE
-        };
-        let kind = Kind::Faults(slots);
-        Campaign { kind, accepted }
+    pub fn from_profiles(profiles: Vec<(&str, Exploration, usize)>) -> Self {
+        Campaign::of(Kind::Faults(round_robin(profiles)))
     }
 
     /// Sets the known causes whose failures do not fail the campaign.
     #[must_use]
     pub fn accepting(self, accepted: AcceptedBugs) -> Self {
         Campaign { accepted, ..self }
-    }
-
-    pub fn accepted(&self) -> &AcceptedBugs {
-        &self.accepted
     }
 
     /// The generator of the seed's fault-injection run; `None` if the campaign runs upgrade paths.
@@ -111,18 +101,14 @@ impl Campaign {
 
     /// Whether the JVM driver of a real node has failed, which invalidates all later runs.
     pub(crate) fn has_driver_failure(&self) -> bool {
-        let path_releases = self
-            .upgrades()
-            .into_iter()
-            .flat_map(|paths| paths.releases.iter().copied());
-        let releases = self
-            .exploration(0)
-            .into_iter()
-            .flat_map(Exploration::releases)
-            .chain(path_releases);
-        releases
-            .filter_map(node::external::Runner::for_release)
-            .any(|driver| driver.failure().is_some())
+        let has_failed = |release| {
+            node::external::Runner::for_release(release)
+                .is_some_and(|driver| driver.failure().is_some())
+        };
+        match &self.kind {
+            Kind::Faults(slots) => slots[0].exploration.releases().any(has_failed),
+            Kind::Upgrades(paths) => paths.releases.iter().copied().any(has_failed),
+        }
     }
 
     /// A campaign that runs the upgrade paths of `generator`. Fails if its releases or the bug overrides are invalid.
@@ -136,32 +122,25 @@ impl Campaign {
             .flat_map(<[Release; 2]>::from)
             .collect();
         Checker::of(AcceptedBugs::All, bug_overrides.clone()).validate(releases.clone())?;
-        let upgrades = GeneratedPaths {
+        Ok(Campaign::of(Kind::Upgrades(GeneratedPaths {
             generator,
             bug_overrides,
             releases,
-        };
-        let (kind, accepted) = (Kind::Upgrades(upgrades), AcceptedBugs::NONE);
-        Ok(Campaign { kind, accepted })
+        })))
     }
 
     /// The coverage points that a sufficiently long campaign must reach.
     pub fn coverage_targets(&self) -> BTreeSet<CoveragePoint> {
-        match &self.kind {
-            Kind::Faults(slots) => {
-                let targets = slots[0].exploration.coverage_goals();
-                targets.into_iter().map(CoveragePoint::from).collect()
-            }
-            Kind::Upgrades(_) => BTreeSet::new(),
-        }
+        let goals = self
+            .exploration(0)
+            .map_or_default(Exploration::coverage_goals);
+        goals.into_iter().map(CoveragePoint::from).collect()
     }
 
     /// The release-specific behaviors (rules) that [`Self::run_seed`] can vary to test whether they affect a run.
     pub fn rules(&self) -> Vec<ActiveRule> {
-        match &self.kind {
-            Kind::Faults(slots) => slots[0].exploration.active_rules(),
-            Kind::Upgrades(_) => Vec::new(),
-        }
+        self.exploration(0)
+            .map_or_default(Exploration::active_rules)
     }
 
     /// Runs a seed and attributes its failures to known causes. Each of `rules` counts as covered if varying it changes the run.
@@ -198,10 +177,11 @@ impl Campaign {
             ..SeedResult::of(&judgement)
         };
         result.mark_injected(&exploration.bug_overrides().with);
-        if exploration.releases().any(Release::runs_on_jars) {
-            let releases: Vec<_> = exploration.releases().collect();
-            result.record_jar_violations(&judgement, &releases, &self.accepted);
-        }
+        result.record_jar_violations(
+            &judgement,
+            &Vec::from_iter(exploration.releases()),
+            &self.accepted,
+        );
         result
     }
 
@@ -211,6 +191,11 @@ impl Campaign {
             Kind::Faults(slots) => slot_of(slots, seed).exploration.run_seed(seed).hash,
             Kind::Upgrades(paths) => paths.verdict(seed, &self.accepted).hash,
         }
+    }
+
+    /// Reruns a seed, and returns its full run with a scenario that reproduces it.
+    pub fn replay(&self, seed: u64) -> Replay {
+        self.shrink_path((seed, None), 0, &|| true)
     }
 
     /// Shrinks the upgrade path of a seed for about `event_budget` events, or until `should_stop` returns true. Fault campaigns are only
@@ -223,28 +208,27 @@ impl Campaign {
         should_stop: &dyn Fn() -> bool,
     ) -> Replay {
         match &self.kind {
-            Kind::Faults(_) => self.replay(seed),
+            Kind::Faults(slots) => slot_of(slots, seed).replay(seed),
             Kind::Upgrades(paths) => {
                 paths.shrink((seed, signature), &self.accepted, event_budget, should_stop)
             }
         }
     }
+}
 
-    /// Reruns a seed, and returns its full run with a scenario that reproduces it.
-    pub fn replay(&self, seed: u64) -> Replay {
-        let Kind::Faults(slots) = &self.kind else {
-            return self.shrink_path((seed, None), 0, &|| true);
-        };
-        let Slot { label, exploration } = slot_of(slots, seed);
-        let outcome = exploration.run_seed(seed);
-        let mut description = format!("seed {seed}: {label}{}\n", outcome.drawn);
+impl Slot {
+    fn replay(&self, seed: u64) -> Replay {
+        let outcome = self.exploration.run_seed(seed);
         let recovery = outcome
             .recovered_in
             .map(|took| format!("recovered {took} after the last fault"));
-        let steps = outcome.script.iter().map(ToString::to_string);
-        for line in steps.chain(recovery) {
-            writeln!(description, "  {line}").expect("writing to a string cannot fail");
-        }
+        let lines = outcome
+            .script
+            .iter()
+            .map(ToString::to_string)
+            .chain(recovery);
+        let heading = format!("seed {seed}: {}{}\n", self.label, outcome.drawn);
+        let description = lines.fold(heading, |text, line| text + "  " + &line + "\n");
         Replay {
             seed,
             hash: outcome.hash,

@@ -88,10 +88,15 @@ impl ComparedFailure {
     /// Whether only the patched build has shown this failure, and only after an introduced one among `all`. The order proves no cause:
     /// a failure at every bootstrap precedes everything.
     pub fn follows_introduced(&self, all: &[ComparedFailure]) -> bool {
-        let is_cause = |cause: &ComparedFailure| {
-            cause.result == Change::Introduced && self.follows.as_ref() == Some(&cause.signature)
-        };
-        self.result == Change::Consequence && self.baseline_seeds == 0 && all.iter().any(is_cause)
+        self.result == Change::Consequence && self.is_only_after_introduced(all)
+    }
+
+    pub(crate) fn is_only_after_introduced(&self, all: &[ComparedFailure]) -> bool {
+        self.baseline_seeds == 0
+            && all.iter().any(|cause| {
+                cause.result == Change::Introduced
+                    && self.follows.as_ref() == Some(&cause.signature)
+            })
     }
 
     /// The build on which `example_seed` fails: [`PATCHED`] or [`BASELINE`].

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::path_result::PathFailure;
 use crate::summary::{DistinctFailure, Summary};
 
 /// The invariants whose violations do the most harm, the worst first: lost records, divergent logs, wrong metadata, an outage.
@@ -22,14 +23,51 @@ pub struct FailureGroup<'a> {
     pub seeds: u64,
 }
 
+/// The upgrade paths that fail in the same way.
+#[derive(Clone, Copy, Debug)]
+pub struct PathGroup<'a> {
+    /// `None` for known causes.
+    pub failure: Option<&'a PathFailure>,
+    pub causes: &'a [String],
+    pub seeds: u64,
+    pub first_seed: u64,
+}
+
+impl PathGroup<'_> {
+    pub fn invariant(&self) -> Option<&str> {
+        self.failure?.invariant.as_deref()
+    }
+}
+
 impl Summary {
+    /// The failures of a campaign of upgrade paths, the new ones first.
+    pub fn path_groups(&self) -> Vec<PathGroup<'_>> {
+        let new = self
+            .new_paths
+            .iter()
+            .map(|(failure, count)| (Some(failure), &[][..], count));
+        let known = self
+            .failed_for
+            .iter()
+            .map(|(causes, count)| (None, &causes[..], count));
+        new.chain(known)
+            .map(|(failure, causes, count)| PathGroup {
+                failure,
+                causes,
+                seeds: count.times,
+                first_seed: count.first_seed,
+            })
+            .collect()
+    }
     /// The groups of [`Self::distinct`], the new ones first.
     pub fn groups(&self) -> Vec<FailureGroup<'_>> {
         let mut groups: BTreeMap<_, Vec<&DistinctFailure>> = BTreeMap::new();
         for failure in &self.distinct {
             let causes = &failure.violation.known_bugs;
-            let root = failure.follows.clone();
-            let root = root.unwrap_or_else(|| failure.violation.key());
+            let root = failure
+                .follows
+                .clone()
+                .unwrap_or_else(|| failure.violation.key());
             let root = causes.is_empty().then_some(root);
             groups.entry((causes, root)).or_default().push(failure);
         }

@@ -32,8 +32,12 @@ impl Control {
         }
         let control = self.campaign.run_seed(result.seed, &[]);
         // Only the original run can have rule coverage.
-        let rules = self.campaign.rules().into_iter();
-        let rule_kinds: Vec<_> = rules.map(|rule| CoverageEvent::from(rule).kind).collect();
+        let rule_kinds: Vec<_> = self
+            .campaign
+            .rules()
+            .into_iter()
+            .map(|rule| CoverageEvent::from(rule).kind)
+            .collect();
         let mut reached = result.reached.clone();
         reached.retain(|point| !rule_kinds.contains(&&*point.kind));
         // A hash covers neither the disks, nor the source of the bootstrap records, nor all violations.

@@ -50,6 +50,11 @@ impl<K: Ord + Clone> Counts<K> {
         self.0.is_empty()
     }
 
+    /// `None` if this key never occurred.
+    pub fn get(&self, key: &K) -> Option<Count> {
+        self.0.get(key).copied()
+    }
+
     /// The number of occurrences of this key.
     pub fn times(&self, key: &K) -> u64 {
         self.0.get(key).map_or(0, |count| count.times)

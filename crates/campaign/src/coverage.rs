@@ -49,6 +49,13 @@ pub(super) fn read_state_file(path: &Path, option: &str) -> Result<String, Diagn
     }
 }
 
+/// The error for a file that later runs would read. `failure` says what cannot be done.
+pub(super) fn write_error(path: &Path, failure: &str, error: &io::Error) -> Diagnosis {
+    Diagnosis::new(format!("{failure}: {error}"))
+        .at(path.display().to_string())
+        .advice(files::new_folder::write_advice(error))
+}
+
 /// The coverage accumulated over several campaigns. Each line has a coverage point and the number of seeds that reached it.
 #[derive(Debug)]
 pub struct CoverageFile(BTreeMap<CoveragePoint, u64>);
@@ -105,11 +112,8 @@ impl CoverageFile {
         let lines = self.0.iter();
         let lines =
             lines.map(|(CoveragePoint { kind, what }, seeds)| format!("{seeds}\t{kind}\t{what}\n"));
-        save_file(path, &format_version::with_header(lines)).map_err(|error| {
-            Diagnosis::new(format!("the coverage cannot be written: {error}"))
-                .at(path.display().to_string())
-                .advice(files::new_folder::write_advice(&error))
-        })
+        save_file(path, &format_version::with_header(lines))
+            .map_err(|error| write_error(path, "the coverage cannot be written", &error))
     }
 
     /// Every coverage point in the file, with the number of seeds that reached it.

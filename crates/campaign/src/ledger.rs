@@ -30,10 +30,11 @@ pub struct LedgerFiles {
 
 /// The resume and coverage files, and the updates that have not been written to them yet.
 pub struct Ledger {
-    resume_file: ResumeFile,
+    /// What earlier runs with `--resume` have completed. Without that option, it is empty.
+    pub resume_file: ResumeFile,
     resumes: bool,
     coverage: Option<(PathBuf, CoverageFile)>,
-    coverage_targets: BTreeSet<CoveragePoint>,
+    pub coverage_targets: BTreeSet<CoveragePoint>,
     pending: Updates,
     /// With `defers_failed_seeds`, the failed seeds wait here until their failures are saved, so that an interrupted campaign reruns them.
     deferred: Updates,
@@ -72,11 +73,6 @@ impl Ledger {
         };
         ledger.write()?;
         Ok(ledger)
-    }
-
-    /// What earlier runs with `--resume` have completed. Without that option, it is empty.
-    pub fn resume_file(&self) -> &ResumeFile {
-        &self.resume_file
     }
 
     /// Records the result of a seed. If the files cannot be written now, the next write includes it.
@@ -128,9 +124,5 @@ impl Ledger {
 
     pub fn coverage(&self) -> Option<&CoverageFile> {
         self.coverage.as_ref().map(|(_, file)| file)
-    }
-
-    pub fn coverage_targets(&self) -> &BTreeSet<CoveragePoint> {
-        &self.coverage_targets
     }
 }

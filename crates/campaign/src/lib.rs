@@ -10,7 +10,7 @@
 //! use releases::Release;
 //! use search::explore::{Exploration, Profile, BugOverrides};
 //!
-//! let campaign = Campaign::from_exploration(Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], BugOverrides::default())?, false);
+//! let campaign = Campaign::from_exploration(Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], BugOverrides::default())?);
 //! let mut summary = Summary::of(&campaign.run_seed(2, &[]));
 //! summary.merge(Summary::of(&campaign.run_seed(3, &[])))?;
 //! assert_eq!((summary.seed_count(), summary.results.passed), (2, 2));
@@ -49,7 +49,7 @@ mod upgrades;
 
 pub use changed_lines::{ChangedLine, ChangedLines, Executed};
 pub use compared_failure::{Attempts, Change, ComparedFailure};
-pub use consequences::FailureGroup;
+pub use consequences::{FailureGroup, PathGroup};
 pub use control::Control;
 pub use counts::{Count, Counts};
 pub use differences::{DifferenceGroup, Differences};

@@ -94,28 +94,25 @@ impl ProfileKind {
         if let Ok(profile) = name.parse() {
             return Ok(ProfileKind::Faults(profile));
         }
-        let toml_path = Some(Path::new(name)).filter(|path| {
-            path.extension()
-                .is_some_and(|extension| extension.eq_ignore_ascii_case("toml"))
-        });
-        let bundled_file = BUNDLED_FILES.iter().find(|(known, _)| *known == name);
-        let text = match (bundled_file, toml_path) {
-            (Some((_, text)), _) => (*text).to_owned(),
-            (None, Some(path)) => files::text_file::read(path, MAX_CONFIG_BYTES)
-                .map_err(|reason| format!("it cannot be read: {reason}"))?,
-            (None, None) => {
-                let suggestion = nearest(name, ProfileKind::names());
-                let suggestion =
-                    suggestion.map(|suggestion| format!("; did you mean `{suggestion}`?"));
-                let all: Vec<&str> = ProfileKind::names().collect();
-                return Err(format!(
-                    "expected a .toml file, or one of {}{}",
-                    all.join(", "),
-                    suggestion.unwrap_or_default()
-                ));
-            }
-        };
-        ProfileKind::from_toml(name, &text)
+        if let Some((_, text)) = BUNDLED_FILES.iter().find(|(known, _)| *known == name) {
+            return ProfileKind::from_toml(name, text);
+        }
+        let path = Path::new(name);
+        if path
+            .extension()
+            .is_some_and(|extension| extension.eq_ignore_ascii_case("toml"))
+        {
+            let text = files::text_file::read(path, MAX_CONFIG_BYTES)
+                .map_err(|reason| format!("it cannot be read: {reason}"))?;
+            return ProfileKind::from_toml(name, &text);
+        }
+        let all: Vec<&str> = ProfileKind::names().collect();
+        let suggestion = nearest(name, ProfileKind::names())
+            .map_or_default(|suggestion| format!("; did you mean `{suggestion}`?"));
+        Err(format!(
+            "expected a .toml file, or one of {}{suggestion}",
+            all.join(", ")
+        ))
     }
 
     /// Parses the text of a profile file.

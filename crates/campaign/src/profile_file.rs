@@ -129,8 +129,7 @@ fn number(value: &Value) -> Option<u64> {
 
 fn quorum(value: &Value) -> Option<QuorumKind> {
     let name = value.as_str()?;
-    let mut all = QuorumKind::ALL.into_iter();
-    all.find(|kind| kind.name() == name)
+    QuorumKind::ALL.into_iter().find(|kind| kind.name() == name)
 }
 
 fn duration_ms(value: &Value) -> Option<u64> {
@@ -182,32 +181,36 @@ impl ProfileFile<'_> {
         expected: &str,
         read: impl Fn(&Value) -> Option<T>,
     ) -> Result<Option<T>, String> {
-        let parsed_value = self.entries.get(key).map(|value| {
-            read(value.get_ref()).ok_or_else(|| self.value_error(key, value, expected))
-        });
-        parsed_value.transpose()
+        self.entries
+            .get(key)
+            .map(|value| {
+                read(value.get_ref()).ok_or_else(|| self.value_error(key, value, expected))
+            })
+            .transpose()
     }
 
     fn number(&self, key: &str) -> Result<u64, String> {
-        let parsed_value = self.optional(key, "a whole number, such as 20", number)?;
-        Ok(parsed_value.unwrap_or_default())
+        Ok(self
+            .optional(key, "a whole number, such as 20", number)?
+            .unwrap_or(0))
     }
 
     fn flag(&self, key: &str) -> Result<bool, String> {
-        let parsed_value = self.optional(key, "true or false", Value::as_bool)?;
-        Ok(parsed_value.unwrap_or_default())
+        Ok(self.optional(key, "true or false", Value::as_bool)? == Some(true))
     }
 
     fn fault_weights(&self) -> Result<BTreeMap<String, u32>, String> {
         let expected = "a part of the file that begins with the line [faults]";
         self.optional("faults", expected, |value| value.as_table().map(|_| ()))?;
-        let weights = self.faults.iter().map(|(fault, value)| {
-            let weight = number(value.get_ref()).and_then(|weight| weight.try_into().ok());
-            let expected = "a whole number, such as 3";
-            let weight = weight.ok_or_else(|| self.value_error(fault, value, expected))?;
-            Ok((fault.clone(), weight))
-        });
-        weights.collect()
+        self.faults
+            .iter()
+            .map(|(fault, value)| {
+                let weight = number(value.get_ref()).and_then(|weight| weight.try_into().ok());
+                let expected = "a whole number, such as 3";
+                let weight = weight.ok_or_else(|| self.value_error(fault, value, expected))?;
+                Ok((fault.clone(), weight))
+            })
+            .collect()
     }
 
     fn value_error(&self, key: &str, value: &Spanned<Value>, expected: &str) -> String {

@@ -142,6 +142,12 @@ impl SeedResult {
         self.baseline.is_some() && self.violations.len() + self.baseline_violations().len() > 0
     }
 
+    pub(crate) fn retain_violations(&mut self, is_kept: impl Fn(&ViolationRecord) -> bool) {
+        let mut kept = self.violations.clone();
+        kept.retain(is_kept);
+        self.keep_violations(kept);
+    }
+
     /// Replaces the violations by the subset `kept`, and updates the checks and the path result to match.
     pub(crate) fn keep_violations(&mut self, kept: Vec<ViolationRecord>) {
         self.has_hidden |= kept.len() < self.violations.len();
@@ -155,8 +161,10 @@ impl SeedResult {
         else {
             return;
         };
-        let mut records = self.violations.iter();
-        let new = records.find(|record| record.known_bugs.is_empty());
+        let new = self
+            .violations
+            .iter()
+            .find(|record| record.known_bugs.is_empty());
         path.new_failure = new.map(PathFailure::of_record);
         // An introduced fault fails a path that has completed.
         path.end = new.map_or(PathOutcome::KnownCause, |_| PathOutcome::Unknown);
@@ -201,8 +209,11 @@ impl SeedResult {
 
     /// Records whether one of the `injected` bugs is among the causes of the seed's failures.
     pub(crate) fn mark_injected(&mut self, injected: &[String]) {
-        let causes = self.violations.iter().flat_map(|record| &record.known_bugs);
-        let mut causes = causes.chain(self.path.iter().flat_map(|path| &path.causes));
+        let mut causes = self
+            .violations
+            .iter()
+            .flat_map(|record| &record.known_bugs)
+            .chain(self.path.iter().flat_map(|path| &path.causes));
         self.has_injected_cause = causes.any(|cause| is_injected(cause, injected));
     }
 
@@ -225,11 +236,14 @@ impl SeedResult {
         let Some(first) = self.path.as_ref().and_then(|path| path.new_failure.clone()) else {
             return Vec::new();
         };
-        let new = self.violations.iter();
-        let later = new.filter(|record| record.known_bugs.is_empty()).skip(1);
-        let later = later.filter(|record| {
-            record.likely_causes.is_empty() && self.predecessor_of(record).is_none()
-        });
+        let later = self
+            .violations
+            .iter()
+            .filter(|record| record.known_bugs.is_empty())
+            .skip(1)
+            .filter(|record| {
+                record.likely_causes.is_empty() && self.predecessor_of(record).is_none()
+            });
         std::iter::once(first)
             .chain(later.map(PathFailure::of_record))
             .collect()
@@ -337,8 +351,8 @@ impl ViolationRecord {
 
     /// The key of the violation in the JSON objects `shared` and `fixed`, such as `EXIT-1 process-exits EndlessLoop`.
     pub(crate) fn label(&self) -> String {
-        let exit = self.exit.as_ref().map(|exit| format!(" {exit}"));
-        format!("{} {}{}", self.id, self.symptom, exit.unwrap_or_default())
+        let exit = self.exit.as_ref().map_or_default(|exit| format!(" {exit}"));
+        format!("{} {}{exit}", self.id, self.symptom)
     }
 
     /// Distinguishes failures that have the same known causes.
@@ -406,8 +420,9 @@ impl From<&ActiveRule> for CoveragePoint {
 }
 
 pub(crate) fn is_injected(cause: &str, injected: &[String]) -> bool {
-    let mut ids = injected.iter();
-    ids.any(|id| releases::Rules::known_bug(id) == Ok(cause))
+    injected
+        .iter()
+        .any(|id| releases::Rules::known_bug(id) == Ok(cause))
 }
 
 pub(crate) fn to_strings<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<String> {

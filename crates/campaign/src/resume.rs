@@ -10,7 +10,7 @@ use files::new_folder::save_file;
 use serde::Serialize;
 use terminal::Diagnosis;
 
-use super::coverage::read_state_file;
+use super::coverage::{read_state_file, write_error};
 use super::old::{self, REVISION};
 use super::seeds::Seeds;
 
@@ -52,13 +52,15 @@ impl ResumeFile {
 
     /// The searches of other revisions. Their lines are kept, and count for no seed.
     pub fn foreign_searches(&self) -> Vec<ForeignSearch> {
-        let all = self.ranges.iter();
-        let searches =
-            all.filter(|(key, _)| !key.starts_with(FAILED_PREFIX) && !key.starts_with(KIND_PREFIX));
+        let searches = self
+            .ranges
+            .iter()
+            .filter(|(key, _)| !key.starts_with(FAILED_PREFIX) && !key.starts_with(KIND_PREFIX));
         let searches = searches.map(|(key, ran)| {
             let (command, identity) = key.rsplit_once(" # ").unwrap_or((key, ""));
-            let revision = identity.rsplit_once(" revision ");
-            let revision = revision.and_then(|(_, number)| number.parse().ok());
+            let revision = identity
+                .rsplit_once(" revision ")
+                .and_then(|(_, number)| number.parse().ok());
             ForeignSearch {
                 command: command.to_owned(),
                 revision,
@@ -121,8 +123,8 @@ impl ResumeFile {
         for key in self.ranges.keys() {
             let ranges = self.listed(key, seeds);
             if let Some((json, first)) = key.strip_prefix(&prefix).zip(ranges.first()) {
-                let kind = serde_json::from_str(json);
-                let kind = kind.map_err(|error| unreadable(&self.path, error.to_string()))?;
+                let kind = serde_json::from_str(json)
+                    .map_err(|error| unreadable(&self.path, error.to_string()))?;
                 batch.add_many(first.from, kind, count(&ranges));
             }
         }
@@ -153,14 +155,13 @@ impl ResumeFile {
                 .map(|Seeds { from, to }| format!("{from}..{to}"));
             format!("{} {key}\n", ranges.collect::<Vec<_>>().join(","))
         });
-        let dir_created = self.path.parent().map_or(Ok(()), fs::create_dir_all);
-        let written =
-            dir_created.and_then(|()| save_file(&self.path, &format_version::with_header(lines)));
-        written.map_err(|error| {
-            Diagnosis::new(format!("the seeds that ran cannot be recorded: {error}"))
-                .at(self.path.display().to_string())
-                .advice(files::new_folder::write_advice(&error))
-        })
+        self.path
+            .parent()
+            .map_or(Ok(()), fs::create_dir_all)
+            .and_then(|()| save_file(&self.path, &format_version::with_header(lines)))
+            .map_err(|error| {
+                write_error(&self.path, "the seeds that ran cannot be recorded", &error)
+            })
     }
 }
 
@@ -217,10 +218,11 @@ mod tests {
     use super::{BTreeMap, ResumeFile, Seeds, add_seed, merge_ranges};
 
     fn resume_file(completed: &[&str]) -> ResumeFile {
-        let mut ranges = Vec::new();
-        for range in completed {
-            merge_ranges(&mut ranges, &[range.parse().unwrap()]);
-        }
+        let mut ranges = completed
+            .iter()
+            .map(|range| range.parse().unwrap())
+            .collect();
+        merge_ranges(&mut ranges, &[]);
         ResumeFile {
             ranges: BTreeMap::from([(String::new(), ranges)]),
             ..ResumeFile::default()

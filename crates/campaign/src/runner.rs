@@ -151,8 +151,10 @@ impl Runner {
             },
             |seed| {
                 let mut result = campaign.run_seed(seed, &uncovered_rules);
-                let controls = self.controls.iter();
-                let agreeing = controls.filter(|control| control.agrees_with(&result));
+                let agreeing = self
+                    .controls
+                    .iter()
+                    .filter(|control| control.agrees_with(&result));
                 result.without_effect = agreeing.map(|control| control.id.to_owned()).collect();
                 if let Some(gate) = &self.gate {
                     gate.run_baseline(&mut result);

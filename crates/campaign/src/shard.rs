@@ -14,8 +14,8 @@ use serde_json::Value;
 use terminal::Diagnosis;
 
 use crate::campaign::Campaign;
+use crate::coverage::write_error;
 use crate::old::{self, REVISION};
-use crate::result::SeedResult;
 use crate::seeds::Seeds;
 use crate::summary::Summary;
 
@@ -128,15 +128,15 @@ impl ShardFile {
             serde_json::from_value(document).map_err(|error| unreadable(&error.to_string()))?;
         let checksummed = text.trim_end().split_once(',').unwrap_or_default().1;
         if text.trim_end() != with_checksum(checksummed) {
-            Err(unreadable("content that does not match its checksum"))
-        } else if file.is_consistent() {
-            old::add_missing_results(&mut file.summary, &file.options);
-            Ok(file)
-        } else {
-            Err(unreadable(
-                "seeds or counts that do not belong to its shard",
-            ))
+            return Err(unreadable("content that does not match its checksum"));
         }
+        if !file.is_consistent() {
+            return Err(unreadable(
+                "seeds or counts that do not belong to its shard",
+            ));
+        }
+        old::add_missing_results(&mut file.summary, &file.options);
+        Ok(file)
     }
 
     fn is_consistent(&self) -> bool {
@@ -157,11 +157,8 @@ impl ShardFile {
     pub fn write(&self, path: &Path) -> Result<(), Diagnosis> {
         let text = serde_json::to_string(self).expect("a summary has only strings as keys");
         let text = with_checksum(&text[1..]) + "\n";
-        save_file(path, &text).map_err(|error| {
-            Diagnosis::new(format!("the shard cannot be written: {error}"))
-                .at(path.display().to_string())
-                .advice(files::new_folder::write_advice(&error))
-        })
+        save_file(path, &text)
+            .map_err(|error| write_error(path, "the shard cannot be written", &error))
     }
 
     fn seed_range(&self) -> Seeds {
@@ -185,11 +182,6 @@ impl ShardFile {
     /// The release of kraftsim that wrote the file.
     pub fn writer(&self) -> String {
         escape_unprintable(old::writer_of_shard(&self.kraftsim)).into_owned()
-    }
-
-    /// The seeds whose verdict awaits the comparison with the baseline.
-    pub fn pending(&self) -> &[SeedResult] {
-        &self.summary.pending
     }
 
     /// Keeps the scenario of each distinct failure, and no other. It reruns only the seeds that have none yet.
@@ -220,8 +212,10 @@ impl ShardFile {
             .find(|key| ours.get(*key) != theirs.get(*key));
         if self.revision != other.revision {
             let describe = |file: &ShardFile| {
-                let revision = file.revision.map(|number| format!(" (revision {number})"));
-                format!("kraftsim {}{}", file.writer(), revision.unwrap_or_default())
+                let revision = file
+                    .revision
+                    .map_or_default(|number| format!(" (revision {number})"));
+                format!("kraftsim {}{revision}", file.writer())
             };
             let (ours, theirs) = (describe(self), describe(other));
             Some(format!("the runs of {ours}, not of {theirs}"))
@@ -229,8 +223,12 @@ impl ShardFile {
             let [ours, theirs] = [ours.get(key), theirs.get(key)]
                 .map(|value| value.unwrap_or(&Value::Null).to_string());
             // The text of a profile is long, and may differ only at its end.
-            let common_prefix = ours.chars().zip(theirs.chars()).take_while(|(a, b)| a == b);
-            let skipped = common_prefix.count().saturating_sub(30);
+            let skipped = ours
+                .chars()
+                .zip(theirs.chars())
+                .take_while(|(a, b)| a == b)
+                .count()
+                .saturating_sub(30);
             let excerpt = |text: &str| {
                 let part: String = text.chars().skip(skipped).take(60).collect();
                 format!(
@@ -273,46 +271,20 @@ fn with_checksum(members: &str) -> String {
 }
 
 /// A reason why a set of shard files is not one complete campaign.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ShardProblem {
-    /// A half-open range of missing shard indexes, and the shard count. `Seeds` serves only as a range type: it holds no seeds here.
-    Missing(Seeds, u64),
+    #[error("missing: shard {0}")]
+    Missing(Shard),
+    #[error("missing: shards {0} to {1}")]
+    MissingRange(Shard, Shard),
+    #[error("duplicate: shard {0} is in {1} and in {2}")]
     Duplicate(Shard, PathBuf, PathBuf),
     /// A file that belongs to another campaign than the majority of the files, and a description of the difference.
+    #[error("foreign: {0} has {1}")]
     Foreign(PathBuf, String),
-    /// An incomplete shard, and the seeds that it has not run.
+    #[error("unfinished: shard {1} in {0} has not run the seeds {2}")]
     Unfinished(PathBuf, Shard, Seeds),
-}
-
-impl fmt::Display for ShardProblem {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Missing(indexes, count) if indexes.count() == 1 => {
-                write!(f, "missing: shard {}/{count}", indexes.from)
-            }
-            Self::Missing(indexes, count) => write!(
-                f,
-                "missing: shards {}/{count} to {}/{count}",
-                indexes.from,
-                indexes.to - 1
-            ),
-            Self::Duplicate(shard, first, second) => write!(
-                f,
-                "duplicate: shard {shard} is in {} and in {}",
-                first.display(),
-                second.display()
-            ),
-            Self::Foreign(path, difference) => {
-                write!(f, "foreign: {} has {difference}", path.display())
-            }
-            Self::Unfinished(path, shard, rest) => write!(
-                f,
-                "unfinished: shard {shard} in {} has not run the seeds {rest}",
-                path.display()
-            ),
-        }
-    }
 }
 
 /// The shards of one campaign, taken together.
@@ -372,12 +344,15 @@ pub fn merge(files: &[(PathBuf, ShardFile)]) -> Option<Merged> {
                 .expect("shards have different seeds");
         }
     }
+    let count = reference.shard.count;
+    let shard = |index| Shard { index, count };
     let mut from = 1;
-    for to in paths.into_keys().chain([reference.shard.count + 1]) {
-        problems.extend((from < to).then_some(ShardProblem::Missing(
-            Seeds { from, to },
-            reference.shard.count,
-        )));
+    for to in paths.into_keys().chain([count + 1]) {
+        match to - from {
+            0 => {}
+            1 => problems.push(ShardProblem::Missing(shard(from))),
+            _ => problems.push(ShardProblem::MissingRange(shard(from), shard(to - 1))),
+        }
         from = to + 1;
     }
     Some(Merged {

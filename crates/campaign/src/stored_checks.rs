@@ -86,10 +86,9 @@ impl StoredChecks {
         let stored = [
             (&self.failed, Status::Failed),
             (&self.accepted, Status::Accepted),
-        ];
-        let stored = stored
-            .into_iter()
-            .flat_map(|(set, status)| set.iter().map(move |(id, causes)| (id, causes, status)));
+        ]
+        .into_iter()
+        .flat_map(|(set, status)| set.iter().map(move |(id, causes)| (id, causes, status)));
         let failed = failed.map(|(id, causes)| (id, causes, Status::Failed));
         for (id, causes, status) in failed.chain(stored) {
             if let Some(id) = intern(id) {

@@ -80,7 +80,7 @@ pub struct Summary {
     pub(crate) checks: StoredChecks,
     /// The seeds whose verdict [awaits](SeedResult::is_pending) the comparison with the baseline (unpatched) build of Kafka, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) pending: Vec<SeedResult>,
+    pub pending: Vec<SeedResult>,
     /// The seeds that passed on the patched build, and have not run on the baseline.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) uncompared: BTreeSet<u64>,
@@ -152,15 +152,12 @@ impl Summary {
         } else {
             Summary::from_final_result(result)
         };
-        let faults = result.logged_faults.iter();
-        summary.logged_faults = faults
-            .map(|fault| {
-                (
-                    fault.signature.clone(),
-                    DistinctFailure::of(result.seed, fault),
-                )
-            })
-            .collect();
+        for fault in &result.logged_faults {
+            let failure = DistinctFailure::of(result.seed, fault);
+            summary
+                .logged_faults
+                .insert(fault.signature.clone(), failure);
+        }
         summary.without_effect.clone_from(&result.without_effect);
         summary.hashes.insert(result.seed, vec![result.hash]);
         summary.coverage = Counts::of(result.seed, result.reached.iter().cloned());
@@ -171,11 +168,9 @@ impl Summary {
             let kinds = result.outputs.iter().flat_map(|outputs| outputs.kinds());
             summary.output_kinds = Counts::of(result.seed, kinds);
         }
-        summary.uncompared = result
-            .is_uncompared
-            .then_some(result.seed)
-            .into_iter()
-            .collect();
+        if result.is_uncompared {
+            summary.uncompared.insert(result.seed);
+        }
         summary
     }
 
@@ -223,15 +218,15 @@ impl Summary {
     /// Summarizes a seed whose verdict is final, except for its hash and its coverage.
     fn from_final_result(result: &SeedResult) -> Self {
         let (seed, path) = (result.seed, result.path.as_ref());
-        let distinct = result
+        let mut distinct: Vec<_> = result
             .violations
             .iter()
             .filter(|_| path.is_none())
             .map(|violation| DistinctFailure {
                 follows: result.predecessor_of(violation).map(ViolationRecord::key),
                 ..DistinctFailure::of(seed, violation)
-            });
-        let mut distinct: Vec<_> = distinct.collect();
+            })
+            .collect();
         distinct.sort_by(|a, b| a.violation.identity().cmp(&b.violation.identity()));
         let kind = result.kind();
         let mut batch = Batch::default();
@@ -332,10 +327,7 @@ impl Summary {
         self.output_kinds.merge(other.output_kinds);
         self.uncompared.extend(other.uncompared);
         for result in other.pending {
-            let index = self
-                .pending
-                .partition_point(|known| known.seed < result.seed);
-            self.pending.insert(index, result);
+            self.add_pending(result);
         }
         for (class, is_loaded) in other.changed_classes {
             *self.changed_classes.entry(class).or_default() |= is_loaded;
@@ -345,6 +337,13 @@ impl Summary {
         self.fixed.merge(other.fixed);
         self.skipped.merge(other.skipped);
         Ok(())
+    }
+
+    pub(crate) fn add_pending(&mut self, result: SeedResult) {
+        let index = self
+            .pending
+            .partition_point(|known| known.seed < result.seed);
+        self.pending.insert(index, result);
     }
 
     fn check_disjoint(&self, other: &Summary) -> Result<(), Overlap> {

@@ -44,9 +44,11 @@ impl GeneratedPaths {
             None => checker.shrink(verdict, event_budget, should_stop),
         };
         let violations = verdict.judgement.violations();
-        let early_upgrade = verdict.path.setup().early_upgrade;
-        let early_upgrade =
-            early_upgrade.map(|(release, moment)| format!("upgrade to {release} {moment}"));
+        let early_upgrade = verdict
+            .path
+            .setup()
+            .early_upgrade
+            .map(|(release, moment)| format!("upgrade to {release} {moment}"));
         let steps = verdict.path.describe_steps();
         Replay {
             seed,
@@ -64,8 +66,7 @@ impl GeneratedPaths {
     pub(crate) fn result(&self, seed: u64, accepted: &AcceptedBugs) -> SeedResult {
         let verdict = self.verdict(seed, accepted);
         let (judgement, decisive) = (&verdict.judgement, verdict.decisive_violation());
-        let causes = decisive.and_then(|entry| entry.causes.clone());
-        let causes = to_strings(causes.unwrap_or_default());
+        let causes = to_strings(decisive.map_or_default(|entry| judgement.causes_of(entry)));
         let end = match decisive {
             None if verdict.result() == RunResult::AsExpected => PathOutcome::Documented,
             None => PathOutcome::Completed,
@@ -104,10 +105,7 @@ impl GeneratedPaths {
             ..SeedResult::of(judgement)
         };
         result.mark_injected(&self.bug_overrides.with);
-        let releases = verdict.path.releases();
-        if releases.iter().any(|release| release.runs_on_jars()) {
-            result.record_jar_violations(judgement, &releases, accepted);
-        }
+        result.record_jar_violations(judgement, &verdict.path.releases(), accepted);
         result
     }
 
@@ -122,13 +120,11 @@ impl GeneratedPaths {
             .collect();
         let (mut events, mut all_passed) = (Vec::new(), true);
         for report in &verdict.steps {
-            events.extend(report.fault.map(|fault| {
-                if fault.has_fired {
-                    PathEvent::FaultFired
-                } else {
-                    PathEvent::FaultUnfired
-                }
-            }));
+            match report.fault {
+                Some(fault) if fault.has_fired => events.push(PathEvent::FaultFired),
+                Some(_) => events.push(PathEvent::FaultUnfired),
+                None => {}
+            }
             // Each invariant reports only its first violation, so a rollback that passes after a failed step is not counted.
             if all_passed || report.outcome != Outcome::Passed {
                 // The table of rollbacks is the same whatever is accepted.
@@ -143,22 +139,16 @@ impl GeneratedPaths {
             if let Some(stage) = report.prevents_rollback {
                 once_per_path.insert(PathEvent::rollback(stage, None));
             }
-            once_per_path.extend(
-                report
-                    .format_prevents_rollback
-                    .then_some(PathEvent::NewerFormat),
-            );
+            if report.format_prevents_rollback {
+                once_per_path.insert(PathEvent::NewerFormat);
+            }
             if report.makes_quorum_dynamic && report.outcome == Outcome::Passed {
                 once_per_path.insert(PathEvent::MadeDynamic);
             }
         }
-        events.extend(
-            verdict
-                .path
-                .setup()
-                .early_upgrade
-                .map(|_| PathEvent::EarlyUpgrade),
-        );
+        if verdict.path.setup().early_upgrade.is_some() {
+            events.push(PathEvent::EarlyUpgrade);
+        }
         events.extend(once_per_path);
         events.extend(self.retry_with_precautions(verdict));
         events
@@ -178,24 +168,29 @@ impl GeneratedPaths {
         let path = verdict
             .path
             .with_precautions(Precaution::ALL.map(|(precaution, _)| precaution));
-        let retry = self.checker(&AcceptedBugs::All).verdict(&path);
-        let retry = retry.expect("the campaign has validated its arguments");
+        let retry = self
+            .checker(&AcceptedBugs::All)
+            .verdict(&path)
+            .expect("the campaign has validated its arguments");
         events.extend(avoidable_hazards(&retry).map(PathEvent::Remains));
-        events.extend(
-            (retry.result() == RunResult::Failed && verdict.result() != RunResult::Failed)
-                .then_some(PathEvent::RetryFails),
-        );
+        if retry.result() == RunResult::Failed && verdict.result() != RunResult::Failed {
+            events.push(PathEvent::RetryFails);
+        }
         events
     }
 }
 
 /// The names of the hazards of a run against which there is a precaution.
 fn avoidable_hazards(verdict: &Verdict) -> impl Iterator<Item = String> {
-    let mut steps = verdict.steps.iter();
-    let made_dynamic =
-        steps.any(|step| step.makes_quorum_dynamic && step.outcome == Outcome::Passed);
-    let names = verdict.hazards().into_iter().map(|hazard| hazard.name);
-    let names = names.chain(made_dynamic.then_some(Precaution::MADE_DYNAMIC));
+    let made_dynamic = verdict
+        .steps
+        .iter()
+        .any(|step| step.makes_quorum_dynamic && step.outcome == Outcome::Passed);
+    let names = verdict
+        .hazards()
+        .into_iter()
+        .map(|hazard| hazard.name)
+        .chain(made_dynamic.then_some(Precaution::MADE_DYNAMIC));
     names
         .filter(|name| Precaution::against(name).is_some())
         .map(str::to_owned)

@@ -3,6 +3,7 @@
 use clap::Args;
 use engine::judge::{AcceptedBugs, KnownBugsHit, canonical_name};
 use invariants::known_failures::findings;
+use invariants::{Invariants, LoggedFault};
 use releases::{KNOWN_BUGS, harm};
 use serde_json::{Value, json};
 use terminal::Diagnosis;
@@ -42,8 +43,7 @@ pub(crate) fn parse_name(text: &str) -> Result<&'static str, String> {
         .into_iter()
         .find(|name| name.eq_ignore_ascii_case(text));
     other.or_else(|| canonical_name(text)).ok_or_else(|| {
-        let catalogue = invariants::Invariants::catalogue();
-        if catalogue
+        if Invariants::catalogue()
             .iter()
             .any(|(id, ..)| id.eq_ignore_ascii_case(text))
         {
@@ -60,6 +60,29 @@ pub(crate) fn parse_name(text: &str) -> Result<&'static str, String> {
     })
 }
 
+/// Whether `name` has the form of a [signature](invariants::signature), which identifies a kind of violation: `INVARIANT/DETAIL`.
+pub(crate) fn is_signature(name: &str) -> bool {
+    let is_invariant = |id| {
+        id == LoggedFault::ID
+            || Invariants::catalogue()
+                .iter()
+                .any(|(known, ..)| *known == id)
+    };
+    name.split_once('/')
+        .is_some_and(|(id, detail)| is_invariant(id) && !detail.is_empty())
+        && name
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || "/-._".contains(c))
+}
+
+/// Parses a value of `explore --accept`, which may also be the signature of a failure on jars.
+pub(crate) fn parse_name_or_signature(text: &str) -> Result<&'static str, String> {
+    if is_signature(text.trim()) {
+        return Ok(text.trim().to_owned().leak());
+    }
+    parse_name(text)
+}
+
 /// The bugs that the parsed values of `--accept` select; `None` if there is no value.
 pub(crate) fn resolve(names: &[&str]) -> Result<Option<AcceptedBugs>, Diagnosis> {
     if names.iter().any(|name| [ALL, NONE].contains(name))
@@ -73,13 +96,14 @@ pub(crate) fn resolve(names: &[&str]) -> Result<Option<AcceptedBugs>, Diagnosis>
 
 /// The value of the JSON key `known_bugs_hit`.
 pub(crate) fn known_bugs_document(bugs: &KnownBugsHit) -> Value {
-    let entries = bugs.iter().map(|(name, acceptance)| {
-        json!({
-            "name": name,
-            "severity": harm(name).map(|harm| harm.severity.name()),
-            "harm": harm(name).map(|harm| harm.sentence),
-            "acceptance": acceptance.name(),
+    bugs.iter()
+        .map(|(name, acceptance)| {
+            json!({
+                "name": name,
+                "severity": harm(name).map(|harm| harm.severity.name()),
+                "harm": harm(name).map(|harm| harm.sentence),
+                "acceptance": acceptance.name(),
+            })
         })
-    });
-    entries.collect()
+        .collect()
 }

@@ -124,12 +124,9 @@ impl Builds {
         Ok(())
     }
 
-    /// Prints the checks and faults that do not apply to real nodes.
-    pub(crate) fn print_limitations(&self, console: &mut Console) -> io::Result<()> {
-        if self.is_empty() {
-            return Ok(());
-        }
-        console.print_blocks(&[Block::note(jars_args::limitations().join(" "))])
+    /// A note on the checks and faults that do not apply to real nodes; `None` if the command runs no jars.
+    pub(crate) fn limitations(&self) -> Option<Block> {
+        (!self.is_empty()).then(|| Block::note(jars_args::limitations().join(" ")))
     }
 
     /// Prints the `--jars` options that the written scenarios need, because scenario files never contain class paths.

@@ -54,25 +54,15 @@ where
 
 /// Flushes standard output, prints the command's error if there is one, and returns the exit status.
 fn finish(result: Result<Exit, CommandError>, console: &mut Console) -> Exit {
-    let result = result.and_then(|exit| {
-        console.out.flush()?;
-        Ok(exit)
-    });
-    match result {
-        Ok(exit) => exit,
-        Err(CommandError::Output(error)) => print_error(
-            console,
-            &Diagnosis::new(format!("cannot write the output: {error}")),
-        ),
-        Err(CommandError::Diagnosis(diagnosis)) => {
-            // If both streams go to the same terminal, the earlier output must come before the error.
-            let _ = console.out.flush();
-            print_error(console, &diagnosis)
+    // If both streams go to the same terminal, the earlier output must come before the error.
+    let flushed = console.out.flush();
+    let diagnosis = match (result, flushed) {
+        (Ok(exit), Ok(())) => return exit,
+        (Err(CommandError::Diagnosis(diagnosis)), _) => *diagnosis,
+        (Err(CommandError::Output(error)), _) | (Ok(_), Err(error)) => {
+            Diagnosis::new(format!("cannot write the output: {error}"))
         }
-    }
-}
-
-fn print_error(console: &mut Console, diagnosis: &Diagnosis) -> Exit {
+    };
     // A failed write to standard error cannot be reported.
     let text = Layout::new(Style::Plain).blocks(&[diagnosis.to_block()]);
     let _ = console.err.write_all(text.as_bytes());
@@ -109,10 +99,9 @@ fn wrap_usage_error(text: &str) -> String {
         .break_words(false)
         .word_separator(textwrap::WordSeparator::AsciiSpace)
         .word_splitter(textwrap::WordSplitter::NoHyphenation);
-    let lines = text
-        .lines()
-        .map(|line| textwrap::fill(line, &options) + "\n");
-    lines.collect()
+    text.lines()
+        .map(|line| textwrap::fill(line, &options) + "\n")
+        .collect()
 }
 
 #[cfg(test)]

@@ -35,8 +35,9 @@ fn parse_binding(text: &str) -> Result<Release, String> {
     let (name, directory) = text
         .split_once('=')
         .ok_or("expected RELEASE=DIR, such as 4.4.0=kafka/libs")?;
-    let release = Release::parse_jars_name(name).map_or_else(|| name.parse::<Release>(), Ok);
-    let release = release.map_err(|error| error.to_string())?;
+    let release = Release::parse_jars_name(name)
+        .map_or_else(|| name.parse::<Release>(), Ok)
+        .map_err(|error| error.to_string())?;
     if release.base() == Release::Kip1170 || release.base() < Release::V3_9_0 {
         return Err(format!(
             "{release} has no real nodes; name a release from 3.9.0 on"
@@ -53,13 +54,14 @@ pub(crate) fn parse_jars(text: &str) -> Result<Release, String> {
 
 /// The `--jars` flags that bind these releases to their jars, each preceded by a space.
 pub(crate) fn binding_flags(releases: &[Release]) -> String {
-    let bindings = releases.iter().filter_map(|release| {
-        let path = Jars::for_release(*release)?.path();
-        Some(format!("{release}={}", path.display()))
-    });
-    bindings
-        .flat_map(|binding| [" --jars ".to_owned(), shell::path(binding)])
-        .collect()
+    let flag = |release: &Release| {
+        let binding = format!(
+            "{release}={}",
+            Jars::for_release(*release)?.path().display()
+        );
+        Some(format!(" --jars {}", shell::path(binding)))
+    };
+    releases.iter().filter_map(flag).collect()
 }
 
 /// The warnings that the runs so far have produced about these jars.

@@ -147,8 +147,10 @@ mod tests {
     fn the_help_names_every_crate_and_level() {
         let command = LogArgs::augment_args(clap::Command::new("kraftsim"));
         let argument = command.get_arguments().find(|arg| arg.get_id() == "log");
-        let help = argument.and_then(clap::Arg::get_long_help);
-        let help = help.expect("--log has a help").to_string();
+        let help = argument
+            .and_then(clap::Arg::get_long_help)
+            .expect("--log has a help")
+            .to_string();
         for name in CRATES.iter().chain(&LEVELS) {
             assert!(help.contains(&format!(" {name}")), "{name}");
         }

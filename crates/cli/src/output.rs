@@ -6,6 +6,7 @@ use files::new_folder::{check_new_file, replace_file};
 use files::problems::LocatedProblem;
 use files::scenarios::ScenarioText;
 use records::NodeId;
+use releases::Release;
 use serde_json::Value;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
@@ -18,8 +19,35 @@ pub(crate) fn reject(
     Ok(Exit::BadInput)
 }
 
+/// An error of another crate, as the user sees it.
+pub(crate) fn diagnosis(error: impl std::fmt::Display) -> Diagnosis {
+    Diagnosis::new(error.to_string())
+}
+
+/// The number of the line that has the byte at `offset`.
+pub(crate) fn line_at(text: &str, offset: usize) -> usize {
+    scenario::LineColumn::from_offset(text, offset).line
+}
+
+/// The line before which a command is inserted at this byte offset, or without one at the end.
+pub(crate) fn insertion_line(text: &str, offset: Option<usize>) -> usize {
+    offset.map_or(text.lines().count() + 1, |offset| line_at(text, offset))
+}
+
 pub(crate) fn strings(items: impl IntoIterator<Item: ToString>) -> Vec<String> {
     items.into_iter().map(|item| item.to_string()).collect()
+}
+
+pub(crate) fn release_names(releases: &[Release]) -> Vec<&'static str> {
+    releases.iter().map(|release| release.name()).collect()
+}
+
+/// Each count that is not zero, followed by its label.
+pub(crate) fn nonzero<const N: usize>(counts: [(usize, &str); N]) -> impl Iterator<Item = String> {
+    counts
+        .into_iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, label)| format!("{count} {label}"))
 }
 
 pub(crate) fn node_numbers(ids: &[NodeId]) -> Vec<i32> {
@@ -49,11 +77,14 @@ pub(crate) fn overwrite(source: &ScenarioText, text: &str, command: &str) -> Res
 
 /// Joins JSON objects into one, with their keys in order. A `null` adds no key.
 pub(crate) fn joined(objects: impl IntoIterator<Item = Value>) -> Value {
-    let entries = objects.into_iter().filter_map(|object| match object {
-        Value::Object(entries) => Some(entries),
-        _ => None,
-    });
-    entries.flatten().collect()
+    objects
+        .into_iter()
+        .filter_map(|object| match object {
+            Value::Object(entries) => Some(entries),
+            _ => None,
+        })
+        .flatten()
+        .collect()
 }
 
 /// Leaves out those of `keys` whose value is `null` or an empty list.

@@ -1,7 +1,9 @@
 //! The options for printing reports.
 
 use clap::{Arg, ArgAction, Args};
-use terminal::Detail;
+use serde::Serialize;
+use terminal::{CommandError, Console, Detail};
+use viewer::summary::Summary;
 
 use crate::given_args::GivenArgs;
 
@@ -32,6 +34,21 @@ impl OutputArgs {
         } else {
             OutputFormat::Text
         }
+    }
+
+    /// Prints a result in the requested format.
+    pub(crate) fn print(
+        &self,
+        console: &mut Console,
+        summary: &Summary,
+        document: &impl Serialize,
+    ) -> Result<(), CommandError> {
+        if self.json {
+            files::json::print(console, document)?;
+        } else {
+            console.print(summary, self.detail())?;
+        }
+        Ok(())
     }
 
     /// Adds the options that a file gives.

@@ -9,11 +9,15 @@ mod trial;
 mod workaround;
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use engine::judge::{Acceptance, JudgedViolation, Judgement, KnownBugsHit, Status, explain_exit};
-use invariants::Breach;
+use engine::playback::Options;
+use invariants::{Breach, Violation};
 use itertools::join;
 use releases::{Severity, harm};
+use scenario::Scenario;
+use search::{InputFiles, RemedyEffect, ScenarioInputs};
 use viewer::summary::{Block, Summary, Tone};
 
 pub(crate) use self::cluster_state::ClusterState;
@@ -23,8 +27,6 @@ pub(crate) use self::trial::FailedLine;
 pub(crate) use self::workaround::known_bug_steps;
 use self::workaround::{tried_steps, try_remedy};
 use crate::output::strings;
-use search::RemedyEffect;
-use std::collections::BTreeMap;
 
 /// A violation with its consequences, or the runs of a search that have the same one.
 #[derive(Clone, Debug, Default)]
@@ -51,13 +53,17 @@ pub(crate) struct ProblemDescription {
 
 impl ProblemDescription {
     /// Tries the remedy of each known bug on the run of `inputs`, whose first violation of this problem is `violation`.
-    pub(crate) fn try_remedies(
-        &mut self,
-        inputs: search::ScenarioInputs<'_>,
-        violation: &invariants::Violation,
-    ) {
+    pub(crate) fn try_remedies(&mut self, inputs: ScenarioInputs<'_>, violation: &Violation) {
         let effect = |name: &String| (name.clone(), try_remedy(name, inputs, violation));
         self.effects = self.causes.iter().map(effect).collect();
+    }
+
+    /// Like [`Self::try_remedies`], for a scenario that needs no options and no files.
+    pub(crate) fn try_remedies_on(&mut self, scenario: &Scenario, violation: &Violation) {
+        self.try_remedies(
+            ScenarioInputs::new(scenario, &Options::default(), &InputFiles::new()),
+            violation,
+        );
     }
 
     /// The problems of one run, the most severe first. A violation is a consequence of an earlier one with the same causes.
@@ -98,7 +104,9 @@ impl ProblemDescription {
             }
             _ => by_design,
         };
-        let node = violation.node.map(|node| format!(" on node {node}"));
+        let node = violation
+            .node
+            .map_or_default(|node| format!(" on node {node}"));
         let is_permitted_exit = violation.breach.exit_justification().is_some();
         let advice = violation.node.filter(|_| is_permitted_exit).map(|node| {
             Block::step(
@@ -107,12 +115,7 @@ impl ProblemDescription {
             )
         });
         ProblemDescription {
-            event: format!(
-                "After {}{}: {}",
-                violation.at,
-                node.unwrap_or_default(),
-                violation.message()
-            ),
+            event: format!("After {}{node}: {}", violation.at, violation.message()),
             invariants: vec![violation.id.to_owned()],
             causes: strings(judgement.causes_of(entry)),
             effects: BTreeMap::new(),
@@ -177,12 +180,12 @@ impl ProblemDescription {
         }
         summary.extend(self.blocks.iter().cloned());
         let violated = self.invariants.first().filter(|_| !self.is_by_design);
-        let checks = violated.map(|_| format!("  # violates {}", join(&self.invariants, ", ")));
+        let checks =
+            violated.map_or_default(|_| format!("  # violates {}", self.invariants.join(", ")));
         let name = self.causes.first().or(violated);
-        summary.with_all(name.map(|name| {
-            let checks = checks.unwrap_or_default();
-            Block::command("more", format!("kraftsim explain {name}{checks}"))
-        }))
+        summary.with_all(
+            name.map(|name| Block::command("more", format!("kraftsim explain {name}{checks}"))),
+        )
     }
 }
 

@@ -3,14 +3,14 @@
 use std::ffi::OsStr;
 
 use clap::Args;
-use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
+use clap::builder::{PossibleValue, TypedValueParser};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use engine::playback::Options;
 use engine::run::BugOverrides;
 use releases::{KNOWN_BUGS, Release, RuleChange, RuleError, Rules};
-use terminal::{CommandError, Diagnosis};
+use terminal::Diagnosis;
 
-use crate::output::strings;
+use crate::output::{diagnosis, strings};
 
 /// The options of a command that follows one release's rules.
 #[derive(Clone, Debug, Args)]
@@ -25,8 +25,8 @@ pub struct ReleaseArgs {
 
 impl ReleaseArgs {
     /// The rules of the release, with the bug and rule overrides applied.
-    pub fn rules(&self) -> Result<Rules, CommandError> {
-        Ok(self.overrides.rules_of(self.kafka)?)
+    pub fn rules(&self) -> Result<Rules, Diagnosis> {
+        self.overrides.rules_of(self.kafka)
     }
 }
 
@@ -56,7 +56,7 @@ impl OverrideArgs {
         }
         // The release is arbitrary, because only duplicate rules are checked here.
         if let Err(error @ RuleError::Twice(..)) = Release::V4_4_0.with_rules(&self.rules) {
-            return Err(Diagnosis::new(error.to_string()));
+            return Err(diagnosis(error));
         }
         Ok(BugOverrides {
             with: strings(self.added_ids()),
@@ -82,21 +82,14 @@ impl OverrideArgs {
 
     pub(crate) fn rules_of(&self, release: Release) -> Result<Rules, Diagnosis> {
         self.reject_overrides_on_jars(release)?;
-        let rules = self
-            .overrides()?
-            .rules(release)
-            .map_err(|error| Diagnosis::new(error.to_string()))?;
-        rules
-            .check()
-            .map_err(|error| Diagnosis::new(error.to_string()))?;
+        let rules = self.overrides()?.rules(release).map_err(diagnosis)?;
+        rules.check().map_err(diagnosis)?;
         Ok(rules)
     }
 
     pub(crate) fn apply_rules(&self, release: Release) -> Result<Release, Diagnosis> {
         self.reject_overrides_on_jars(release)?;
-        release
-            .with_rules(&self.rules)
-            .map_err(|error| Diagnosis::new(error.to_string()).at("--rule"))
+        with_rules(release, &self.rules)
     }
 
     /// The options for running a scenario. `--rule` changes only the release `kafka` if it is set, and otherwise every release.
@@ -114,15 +107,23 @@ impl OverrideArgs {
     }
 }
 
-/// The `--with`, `--rule` and `--without` flags that reproduce these overrides. `with` holds ids of bugs and of rule changes.
-pub(crate) fn override_flags(with: &[impl AsRef<str>], without: &[impl AsRef<str>]) -> Vec<String> {
+/// The release with the changes of `--rule`.
+pub(crate) fn with_rules(release: Release, rules: &[RuleChange]) -> Result<Release, Diagnosis> {
+    release
+        .with_rules(rules)
+        .map_err(|error| diagnosis(error).at("--rule"))
+}
+
+/// The `--with`, `--rule` and `--without` flags that reproduce these overrides, each after a space. `with` holds ids of bugs and of
+/// rule changes.
+pub(crate) fn override_flags(with: &[impl AsRef<str>], without: &[impl AsRef<str>]) -> String {
     let with = with.iter().map(AsRef::as_ref).map(|id| {
         let is_rule = id.parse::<RuleChange>().is_ok();
-        format!("--{} {id}", if is_rule { "rule" } else { "with" })
+        format!(" --{} {id}", if is_rule { "rule" } else { "with" })
     });
     let without = without
         .iter()
-        .map(|id| format!("--without {}", id.as_ref()));
+        .map(|id| format!(" --without {}", id.as_ref()));
     with.chain(without).collect()
 }
 
@@ -148,15 +149,13 @@ impl TypedValueParser for ReleaseParser {
         arg: Option<&clap::Arg>,
         value: &OsStr,
     ) -> Result<Release, clap::Error> {
-        let parse = self.0;
-        StringValueParser::new()
-            .try_map(move |name| parse(&name))
-            .parse_ref(command, arg, value)
+        self.0.parse_ref(command, arg, value)
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
-        let names = Release::ALL.map(Release::name);
-        Some(Box::new(names.into_iter().map(PossibleValue::new)))
+        Some(Box::new(
+            Release::ALL.iter().map(|release| release.name().into()),
+        ))
     }
 }
 
@@ -174,21 +173,20 @@ impl TypedValueParser for KnownBugParser {
         value: &OsStr,
     ) -> Result<Self::Value, clap::Error> {
         let text_value = value.to_string_lossy();
+        let invalid = |reason: &dyn std::fmt::Display| {
+            clap::Error::raw(ErrorKind::InvalidValue, format!("{reason}\n"))
+        };
         if scenario::rule_file::is_rule_file(&text_value) {
-            let release = files::rule_files::release(&text_value).map(Release::name);
-            return release.map_err(|reason| {
-                clap::Error::raw(ErrorKind::InvalidValue, format!("{reason}\n"))
-            });
+            return files::rule_files::release(&text_value)
+                .map(Release::name)
+                .map_err(|reason| invalid(&reason));
         }
         let unknown = match Rules::known_bug(&text_value) {
             Ok(id) => return Ok(id),
             Err(unknown) => unknown,
         };
         if unknown.hint().is_some() || text_value.contains('=') {
-            return Err(clap::Error::raw(
-                ErrorKind::InvalidValue,
-                format!("{unknown}\n"),
-            ));
+            return Err(invalid(&unknown));
         }
         let mut error = clap::Error::new(ErrorKind::InvalidValue).with_cmd(command);
         let text = |text: &str| ContextValue::String(text.to_owned());

@@ -4,9 +4,9 @@ use clap::Args;
 use engine::describe::shell;
 use files::scenarios::ScenarioText;
 use releases::Release;
-use scenario::Problem;
 use scenario::axis::{Axis, Combination, combinations};
 use scenario::rule_file::is_rule_file;
+use scenario::{Problem, Scenario};
 use terminal::Diagnosis;
 
 /// The option that gives values to parameters.
@@ -22,12 +22,19 @@ fn parse_axis(text: &str) -> Result<Axis, String> {
     text.parse().map_err(|problem: Problem| problem.to_string())
 }
 
+/// Parses a scenario, and checks all that needs no run.
+pub(crate) fn parse_checked(text: &str) -> Result<Scenario, Problem> {
+    let scenario = scenario::parse(text)?;
+    scenario::check(&scenario)?;
+    Ok(scenario)
+}
+
 /// The error for a problem of `--vary`, or of a line of `source` with its values.
 fn diagnosis(problem: Problem, source: &ScenarioText) -> Diagnosis {
     let problem = problem
         .without_secrets(&source.text)
         .with_line(&source.text);
-    let place = (problem.line).map_or("--vary".to_owned(), |line| {
+    let place = problem.line.map_or("--vary".to_owned(), |line| {
         format!("{}:{line}", source.name)
     });
     let error = Diagnosis::new(problem.message).at(place);
@@ -47,8 +54,8 @@ impl Variant {
     fn of(source: &ScenarioText, combination: Combination) -> Result<Self, Diagnosis> {
         let mut values = combination.values.clone();
         for (_, value) in values.iter_mut().filter(|(_, value)| is_rule_file(value)) {
-            let release = files::rule_files::release(value);
-            let release = release.map_err(|reason| Diagnosis::new(reason).at("--vary"))?;
+            let release = files::rule_files::release(value)
+                .map_err(|reason| Diagnosis::new(reason).at("--vary"))?;
             release.name().clone_into(value);
         }
         let text = match values[..] {
@@ -69,14 +76,10 @@ impl Variant {
 
     /// The options that select this variant in a printed command, each after a space.
     pub(crate) fn flags(&self) -> String {
-        let values = self.combination.values.iter();
-        let flags = values.flat_map(|(name, value)| {
-            [
-                " --vary ".to_owned(),
-                shell::path(format!("{name}={value}")),
-            ]
-        });
-        flags.collect()
+        let flag = |(name, value): &(String, String)| {
+            " --vary ".to_owned() + &shell::path(format!("{name}={value}"))
+        };
+        self.combination.values.iter().map(flag).collect()
     }
 
     /// The command that runs this variant.
@@ -90,9 +93,8 @@ impl Variant {
 
     /// Refuses a value that does not fit its line of a scenario.
     pub(crate) fn check_scenario(&self) -> Result<(), Diagnosis> {
-        let parsed = scenario::parse(&self.source.text);
-        let checked = parsed.and_then(|scenario| scenario::check(&scenario).map(drop));
-        checked
+        parse_checked(&self.source.text)
+            .map(drop)
             .map_err(|problem| diagnosis(problem, &self.source).found(self.combination.to_string()))
     }
 }
@@ -127,11 +129,11 @@ impl VaryArgs {
 
     /// Refuses `--kafka` beside a varied release, because the table would name releases that never ran.
     pub(crate) fn check_release(&self, forced: Option<Release>) -> Result<(), Diagnosis> {
-        let mut values = self
+        let release = self
             .axes
             .iter()
-            .flat_map(|axis| axis.values.iter().flatten());
-        let release = values.find(|value| is_rule_file(value) || value.parse::<Release>().is_ok());
+            .flat_map(|axis| axis.values.iter().flatten())
+            .find(|value| is_rule_file(value) || value.parse::<Release>().is_ok());
         if let (Some(release), Some(_)) = (release, forced) {
             let message = format!("--kafka would replace the release {release} of --vary");
             return Err(Diagnosis::new(message).advice("leave out --kafka"));
@@ -141,12 +143,12 @@ impl VaryArgs {
 
     /// Refuses the options that are given, because they are for one combination.
     pub(crate) fn refuse_in_table(options: &[(&str, bool)]) -> Result<(), Diagnosis> {
-        let given = options.iter().find(|(_, is_given)| *is_given);
-        given.map_or(Ok(()), |(option, _)| {
-            let error = Diagnosis::new(format!(
+        match options.iter().find(|(_, is_given)| *is_given) {
+            Some((option, _)) => Err(Diagnosis::new(format!(
                 "{option} is for one combination, and --vary gives several"
-            ));
-            Err(error.advice("leave it out, or give each parameter one value"))
-        })
+            ))
+            .advice("leave it out, or give each parameter one value")),
+            None => Ok(()),
+        }
     }
 }

@@ -80,8 +80,9 @@ impl<'a> CommandOutcome<'a> {
             bugs.iter().any(|(bug, _)| accepted.names(bug))
         };
         let names = self.accept.iter().copied();
-        let unused = names.filter(|name| releases::harm(name).is_some() && !is_hit(name));
-        unused.collect()
+        names
+            .filter(|name| releases::harm(name).is_some() && !is_hit(name))
+            .collect()
     }
 }
 
@@ -126,12 +127,11 @@ impl VerdictArgs {
     /// The options that print something in place of the text.
     fn printed_formats(&self) -> Vec<&'static str> {
         let formats = [
-            ("--json", self.is_json()),
-            ("--junit", self.junit == Some(None)),
-            ("--markdown", self.markdown == Some(None)),
+            self.is_json().then_some("--json"),
+            (self.junit == Some(None)).then_some("--junit"),
+            (self.markdown == Some(None)).then_some("--markdown"),
         ];
-        let printed = formats.into_iter().filter(|(_, is_printed)| *is_printed);
-        printed.map(|(option, _)| option).collect()
+        formats.into_iter().flatten().collect()
     }
 
     /// Whether standard output gets the text, so that a command may add to it.

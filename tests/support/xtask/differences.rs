@@ -45,7 +45,8 @@ pub(super) fn run(args: &Args) -> TaskResult {
     for seed in args.seeds.iter().flat_map(|seeds| seeds.from..seeds.to) {
         let profile = PROFILES[seed as usize % PROFILES.len()];
         let exploration = Exploration::new(profile, &[jars.release()], BugOverrides::default())?;
-        let campaign = Campaign::from_exploration(exploration, true);
+        let campaign =
+            Campaign::from_exploration(exploration).accepting(campaign::AcceptedBugs::All);
         // A seed names the jars itself, and may let the model write its first log. Its times fit only that choice.
         scenarios.push((format!("seed {seed}"), campaign.replay(seed).scenario, None));
     }

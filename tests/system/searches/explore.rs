@@ -24,7 +24,8 @@ fn with_injected_bug(profile: Profile) -> Exploration {
 
 /// Findings have no fix, so a violation may remain if one of them is its cause.
 fn assert_passes(exploration: &Exploration, seeds: std::ops::RangeInclusive<u64>, name: &str) {
-    let campaign = Campaign::from_exploration(exploration.clone(), true);
+    let campaign =
+        Campaign::from_exploration(exploration.clone()).accepting(campaign::AcceptedBugs::All);
     for seed in seeds {
         let outcome = exploration.run_seed(seed);
         if let Some(violation) = outcome.violations.first() {

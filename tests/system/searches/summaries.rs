@@ -26,7 +26,7 @@ fn merging_is_associative_and_commutative() {
     )
     .unwrap();
     for campaign in [
-        Campaign::from_exploration(exploration, false),
+        Campaign::from_exploration(exploration),
         Campaign::from_upgrade_generator(
             Generator::new([Release::V4_3_1], [Release::V4_4_0])
                 .voters([1])

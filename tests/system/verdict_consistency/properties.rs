@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use campaign::{AcceptedBugs, Campaign, Summary};
+use campaign::{Campaign, Summary};
 use engine::playback::Options;
 use engine::run::BugOverrides;
 use kraftsim::judge::{AddedFaults, Judgement};
@@ -58,7 +58,7 @@ fn with_mutants(
 /// Asserts that `explore` and the other entry points agree on the scenario of `seed`. Known bugs count as failures.
 fn cross_check_with_explore(exploration: Exploration, seed: u64) -> Judgement {
     let text = exploration.run_seed(seed).scenario().to_string();
-    let campaign = Campaign::from_exploration(exploration, false).accepting(AcceptedBugs::NONE);
+    let campaign = Campaign::from_exploration(exploration);
     let (result, judgement) = (
         campaign.run_seed(seed, &[]),
         ScenarioFile::new(&text).cross_checked_verdict(),

@@ -21,25 +21,10 @@ use crate::summary::Summary;
 
 /// A patched build, and the baseline build that takes its place in the baseline runs. Both arrays are `[patched, baseline]`.
 #[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
 pub struct Replacement {
-    releases: [Release; 2],
+    pub releases: [Release; 2],
     /// Each release name, bound to the jars of the other build.
-    swapped: [Release; 2],
-}
-
-impl Replacement {
-    /// Pairs two builds. `bind(name, jars)` must return the release `name`, bound to the jars of the release `jars`.
-    pub fn new(
-        patched: Release,
-        baseline: Release,
-        bind: impl Fn(Release, Release) -> Release,
-    ) -> Self {
-        Replacement {
-            releases: [patched, baseline],
-            swapped: [bind(patched, baseline), bind(baseline, patched)],
-        }
-    }
+    pub swapped: [Release; 2],
 }
 
 /// A regression gate: compares the failures of a campaign with those of a baseline build.
@@ -117,17 +102,6 @@ impl Gate {
             Examined::of(ours.outputs.as_deref(), baseline.outputs.as_deref())
         });
     }
-
-    fn release_mapping(&self, from_build: usize) -> ReleaseMapping {
-        let replacements = self.replacements.iter();
-        ReleaseMapping {
-            releases: replacements
-                .clone()
-                .map(|pair| (pair.releases[from_build], pair.releases[1 - from_build]))
-                .collect(),
-            bindings: replacements.map(|pair| pair.swapped[from_build]).collect(),
-        }
-    }
 }
 
 /// The baseline of a gate, and the patched build's campaign.
@@ -152,11 +126,17 @@ impl<'a> Builds for GateBuilds<'a> {
         failure: &ComparedFailure,
         limits: (u64, &(dyn Fn() -> bool + Sync)),
     ) -> Option<Reproducer<'a>> {
+        let build = failure.failing_build();
         let mut campaigns = [self.campaign, &self.gate.baseline];
-        campaigns.swap(0, failure.failing_build());
-        let mapping = self.gate.release_mapping(failure.failing_build());
-        let example = (failure.example_seed, &*failure.signature);
-        Reproducer::from_seed(campaigns, &mapping, example, limits)
+        campaigns.swap(0, build);
+        let replacements = || self.gate.replacements.iter();
+        let mapping = ReleaseMapping {
+            releases: replacements()
+                .map(|pair| (pair.releases[build], pair.releases[1 - build]))
+                .collect(),
+            bindings: replacements().map(|pair| pair.swapped[build]).collect(),
+        };
+        Reproducer::from_seed(campaigns, &mapping, failure, limits)
     }
 
     fn rerun(&self, reproducer: &Reproducer<'a>, build: usize, schedule: u64) -> Option<Failures> {

@@ -14,6 +14,7 @@ use search::{InputFiles, shrink_until};
 use upgrade::{Checker, UpgradePath};
 
 use crate::campaign::Campaign;
+use crate::compared_failure::ComparedFailure;
 
 /// Each array is `[suspected build, other build]`.
 pub(super) enum Reproducer<'a> {
@@ -32,13 +33,14 @@ pub(super) struct ReleaseMapping {
 }
 
 impl<'a> Reproducer<'a> {
-    /// Shrinks the failure with the signature `target` for about `event_budget` events. `None` if the seed does not reproduce it.
+    /// Shrinks the example of `failure` for about `event_budget` events. `None` if the seed does not reproduce it.
     pub(super) fn from_seed(
         [suspected, other]: [&'a Campaign; 2],
         release_mapping: &ReleaseMapping,
-        (seed, target): (u64, &str),
+        failure: &ComparedFailure,
         (event_budget, should_stop): (u64, &(dyn Fn() -> bool + Sync)),
     ) -> Option<Self> {
+        let (seed, target) = (failure.example_seed, failure.signature.as_str());
         if let Some(paths) = suspected.upgrades() {
             let checker = paths.checker(&AcceptedBugs::All);
             let path = checker

@@ -28,8 +28,9 @@ impl SeedResult {
     /// The failures that the baseline's run of this seed lacks.
     pub(super) fn failures_not_on_baseline(&self) -> impl Iterator<Item = &ViolationRecord> {
         self.violations.iter().filter(|record| {
-            let mut others = self.baseline_violations().iter();
-            others.all(|other| other.signature != record.signature)
+            self.baseline_violations()
+                .iter()
+                .all(|other| other.signature != record.signature)
         })
     }
 }
@@ -43,9 +44,10 @@ impl Summary {
     /// The failures that `next` has only on the patched build, and that no earlier seed had so. They still await their verdict.
     pub fn new_unconfirmed_failures<'a>(&self, next: &'a SeedResult) -> Vec<&'a ViolationRecord> {
         let is_new = |record: &&ViolationRecord| {
-            let results = self.pending.iter();
-            let mut earlier = results.flat_map(SeedResult::failures_not_on_baseline);
-            earlier.all(|other| other.signature != record.signature)
+            self.pending
+                .iter()
+                .flat_map(SeedResult::failures_not_on_baseline)
+                .all(|other| other.signature != record.signature)
         };
         next.failures_not_on_baseline().filter(is_new).collect()
     }
@@ -55,9 +57,11 @@ impl Summary {
         if self.uncompared.is_empty() {
             return 1.0;
         }
-        let pending = self.pending.iter();
-        let failing = pending.filter(|result| !result.violations.is_empty());
-        let failing = failing.count() as u64;
+        let failing = self
+            .pending
+            .iter()
+            .filter(|result| !result.violations.is_empty())
+            .count() as u64;
         ratio(
             self.compared_seed_count() - failing,
             self.seed_count() - failing,
@@ -66,8 +70,8 @@ impl Summary {
 
     /// The seeds that have not run on the baseline, each with the hash of its patched run, in the order in which they should.
     pub(super) fn uncompared_runs(&self) -> Vec<(u64, u64)> {
-        let runs = self.hashes();
-        let mut runs: Vec<_> = runs
+        let mut runs: Vec<_> = self
+            .hashes()
             .filter(|(seed, _)| self.uncompared.contains(seed))
             .collect();
         runs.sort_by_key(|(seed, _)| sample_rank(*seed));
@@ -94,13 +98,11 @@ impl Summary {
         }
         if !run.violations.is_empty() {
             // The summary has counted the patched run already, so the result is otherwise empty.
-            let result = SeedResult {
+            self.add_pending(SeedResult {
                 seed,
                 baseline: Some(run),
                 ..SeedResult::default()
-            };
-            let index = self.pending.partition_point(|known| known.seed < seed);
-            self.pending.insert(index, result);
+            });
         }
     }
 }

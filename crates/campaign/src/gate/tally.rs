@@ -3,10 +3,40 @@
 use std::collections::BTreeMap;
 
 use crate::compared_failure::{Attempts, BASELINE, Change, ComparedFailure, PATCHED};
-use crate::result::SeedResult;
+use crate::result::{SeedResult, ViolationRecord};
+
+/// A violation in the run of one seed on one build.
+struct Occurrence<'a> {
+    seed: u64,
+    build: usize,
+    violation: &'a ViolationRecord,
+    /// The violations before it in its run.
+    earlier: &'a [ViolationRecord],
+    /// Whether the other build has it in this seed too.
+    is_common: bool,
+    /// For a violation of the baseline alone, the signature of one that the patched build has in its place.
+    hidden_by: Option<&'a String>,
+}
+
+impl Occurrence<'_> {
+    /// The best example is on the patched build, is on one build only, is not hidden, has no confirmed cause, is first in its run,
+    /// resembles no known bug, is early.
+    fn rank(&self) -> impl Ord {
+        (
+            self.build,
+            self.is_common,
+            self.hidden_by,
+            !self.violation.known_bugs.is_empty(),
+            !self.earlier.is_empty(),
+            !self.violation.likely_causes.is_empty(),
+            self.violation.at_us,
+            self.seed,
+        )
+    }
+}
 
 /// Returns one undecided failure for each violation signature in `results`.
-pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<ComparedFailure> {
+pub(super) fn tally(results: &[SeedResult]) -> Vec<ComparedFailure> {
     let mut occurrences = BTreeMap::<&str, Vec<_>>::new();
     for result in results {
         let builds = [&result.violations[..], result.baseline_violations()];
@@ -18,70 +48,56 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
                 let hidden_by = result
                     .failures_not_on_baseline()
                     .find(|other| build == BASELINE && !is_common && !other.is_logged_fault());
-                // Prefer an example that is on the patched build, is on one build only, is not hidden, has no confirmed cause, is first
-                // in its run, resembles no known bug, is early.
-                let rank = (
-                    build,
-                    is_common,
-                    hidden_by.map(|other| &other.signature),
-                    !violation.known_bugs.is_empty(),
-                    position > 0,
-                    !violation.likely_causes.is_empty(),
-                    violation.at_us,
-                    result.seed,
-                );
-                occurrences.entry(&violation.signature).or_default().push((
-                    rank,
-                    violation,
-                    &violations[..position],
-                ));
+                occurrences
+                    .entry(&violation.signature)
+                    .or_default()
+                    .push(Occurrence {
+                        seed: result.seed,
+                        build,
+                        violation,
+                        earlier: &violations[..position],
+                        is_common,
+                        hidden_by: hidden_by.map(|other| &other.signature),
+                    });
             }
         }
     }
-    let failures = occurrences.into_iter().filter_map(|(signature, examples)| {
-        let &((_, _, hidden_by, .., example_seed), violation, earlier) =
-            examples.iter().min_by_key(|(rank, ..)| *rank)?;
-        let first = earlier.first().unwrap_or(violation);
-        let failing_seed_ranks = |selected_build| {
-            examples
-                .iter()
-                .map(|(rank, ..)| *rank)
-                .filter(move |(build, ..)| *build == selected_build)
-        };
-        Some(ComparedFailure {
-            signature: signature.to_owned(),
-            result: Change::Undecided,
-            seeds: failing_seed_ranks(PATCHED).count() as u64,
-            baseline_seeds: failing_seed_ranks(BASELINE).count() as u64,
-            common_seeds: failing_seed_ranks(PATCHED)
-                .filter(|(_, is_common, ..)| *is_common)
-                .count() as u64,
-            inherits_causes: violation.likely_causes.iter().all(|cause| {
-                earlier
-                    .iter()
-                    .any(|other| other.likely_causes.contains(cause))
-            }),
-            example_seed,
-            violation: violation.clone(),
-            follows: failing_seed_ranks(PATCHED)
-                .chain(failing_seed_ranks(BASELINE))
-                .all(|(_, _, _, _, is_later, ..)| is_later)
-                .then(|| first.signature.clone())
-                // A failure with its own known cause is not a consequence of the first one. Faults are not listed in time order.
-                .filter(|_| {
-                    !violation.is_logged_fault()
-                        && violation
-                            .likely_causes
-                            .iter()
-                            .all(|cause| first.likely_causes.contains(cause))
-                }),
-            hidden_by: hidden_by.cloned(),
-            hidden_seeds: failing_seed_ranks(BASELINE)
-                .filter(|(_, _, hidden_by, ..)| hidden_by.is_some())
-                .count() as u64,
-            needs_baseline_seeds: false,
-            search: Attempts::default(),
-        })
+    occurrences
+        .values()
+        .filter_map(|all| undecided(all))
+        .collect()
+}
+
+fn undecided(all: &[Occurrence<'_>]) -> Option<ComparedFailure> {
+    let example = all.iter().min_by_key(|run| run.rank())?;
+    let Occurrence {
+        violation, earlier, ..
+    } = *example;
+    let count = |holds: fn(&&Occurrence<'_>) -> bool| all.iter().filter(holds).count() as u64;
+    let causes = || violation.likely_causes.iter();
+    // A failure with its own known cause is not a consequence of the first one. Faults are not listed in time order.
+    let follows = earlier.first().filter(|first| {
+        all.iter().all(|run| !run.earlier.is_empty())
+            && !violation.is_logged_fault()
+            && causes().all(|cause| first.likely_causes.contains(cause))
     });
-    failures.collect()
+    Some(ComparedFailure {
+        signature: violation.signature.clone(),
+        result: Change::Undecided,
+        seeds: count(|run| run.build == PATCHED),
+        baseline_seeds: count(|run| run.build == BASELINE),
+        common_seeds: count(|run| run.build == PATCHED && run.is_common),
+        inherits_causes: causes().all(|cause| {
+            earlier
+                .iter()
+                .any(|other| other.likely_causes.contains(cause))
+        }),
+        example_seed: example.seed,
+        violation: violation.clone(),
+        follows: follows.map(|first| first.signature.clone()),
+        hidden_by: example.hidden_by.cloned(),
+        hidden_seeds: count(|run| run.hidden_by.is_some()),
+        needs_baseline_seeds: false,
+        search: Attempts::default(),
+    })
 }

@@ -125,7 +125,7 @@ fn pending_seeds_survive_serialization_and_fail_only_after_comparison() {
             .merge(stored(&compared(seed, patched, other)))
             .unwrap();
     }
-    let mut failures = tally(summary.pending.iter());
+    let mut failures = tally(&summary.pending);
     let rows: Vec<_> = failures
         .iter()
         .map(|row| (row.seeds, row.baseline_seeds, row.follows.as_deref()))
@@ -147,7 +147,7 @@ fn a_likely_known_cause_rules_out_a_regression_only_with_evidence() {
         violation.likely_causes = vec!["MISSING-EPOCHS".to_owned()];
     }
 
-    let [_, mut known, mut inherited] = tally([result].iter()).try_into().unwrap();
+    let [_, mut known, mut inherited] = tally(&[result]).try_into().unwrap();
     assert!(!known.is_possible_regression());
     assert!(inherited.is_possible_regression());
     known.search.failed = 2;
@@ -174,12 +174,12 @@ fn a_rare_failure_with_a_confirmed_cause_is_no_possible_regression() {
     let violation = &mut results[0].violations[0];
     violation.known_bugs = vec!["RECORD-AFTER-CHECKPOINT".to_owned()];
     violation.likely_causes = violation.known_bugs.clone();
-    let [mut known] = tally(results.iter()).try_into().unwrap();
+    let [mut known] = tally(&results).try_into().unwrap();
     known.search.failed = 2;
     assert!(!known.is_possible_regression());
 
     results.push(compared(1, "a", ""));
-    let [with_unnamed_seed] = tally(results.iter()).try_into().unwrap();
+    let [with_unnamed_seed] = tally(&results).try_into().unwrap();
     assert!(with_unnamed_seed.is_possible_regression());
 }
 
@@ -214,7 +214,7 @@ fn a_logged_fault_is_a_warning_unless_it_is_introduced() {
     (result.violations, result.baseline) = (result.comparable_failures(), Some(run("a")));
     for (change, failed) in [(Change::Shared, 0), (Change::Introduced, 1)] {
         let mut summary = stored(&result);
-        let mut failures = tally(summary.pending.iter());
+        let mut failures = tally(&summary.pending);
         assert_eq!(
             (&*failures[1].signature, &failures[1].follows),
             ("f", &None)
@@ -229,7 +229,7 @@ fn a_logged_fault_is_a_warning_unless_it_is_introduced() {
 #[test]
 fn a_failure_after_an_introduced_one_keeps_its_own_seed_and_group() {
     let mut summary = summary_of([compared(1, "a", ""), compared(2, "ab", "")]);
-    let mut failures = tally(summary.pending.iter());
+    let mut failures = tally(&summary.pending);
     (failures[0].result, failures[1].result) = (Change::Introduced, Change::Consequence);
     summary.resolve_pending(|result| apply_verdicts(&failures, result));
     let groups = summary.groups();

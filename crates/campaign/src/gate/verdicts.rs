@@ -200,11 +200,7 @@ impl<'a, B: Builds> Comparison<'a, B> {
         let mut verdicts: Vec<ComparedFailure> = Vec::new();
         for group in failures.chunk_by(|a, b| a.follows.is_some() == b.follows.is_some()) {
             let results = self.jobs.map(group.to_vec(), |mut failure| {
-                let is_consequence = failure.baseline_seeds == 0
-                    && verdicts.iter().any(|cause| {
-                        cause.result == Change::Introduced
-                            && failure.follows.as_ref() == Some(&cause.signature)
-                    });
+                let is_consequence = failure.is_only_after_introduced(&verdicts);
                 if !is_consequence {
                     self.classify(&mut failure, shares, u64::MAX);
                     failure.needs_baseline_seeds = failure.result != Change::Introduced
@@ -230,8 +226,6 @@ impl<'a, B: Builds> Comparison<'a, B> {
     fn classify_baseline(&self, summary: &Summary, verdicts: &mut Vec<ComparedFailure>) {
         let mut failures = failures_of(summary, BASELINE);
         failures.sort_by_key(|failure| Reverse(failure.baseline_seeds - failure.hidden_seeds));
-        let is_candidate =
-            |failure: &ComparedFailure| failure.follows.is_none() && failure.hidden_by.is_none();
         let pending_events = summary.pending.iter().map(|result| result.events);
         let events = summary.events + pending_events.sum::<u64>();
         // Shrinking also repeats the seed, and tries its result on the other build.
@@ -240,12 +234,11 @@ impl<'a, B: Builds> Comparison<'a, B> {
         let affordable = runs / (shrink_runs + 2 * MIN_ROUNDS_TO_FIX);
         let mut chosen = Vec::new();
         for mut failure in failures {
-            if is_candidate(&failure) && (chosen.len() as u64) < affordable {
-                chosen.push(failure);
-                continue;
-            }
             if failure.follows.is_some() {
                 failure.result = Change::Consequence;
+            } else if failure.hidden_by.is_none() && (chosen.len() as u64) < affordable {
+                chosen.push(failure);
+                continue;
             }
             verdicts.push(failure);
         }
@@ -314,7 +307,7 @@ impl<'a, B: Builds> Comparison<'a, B> {
 
 /// The undecided failures whose example is on `build`.
 fn failures_of(summary: &Summary, build: usize) -> Vec<ComparedFailure> {
-    let mut failures = tally(summary.pending.iter());
+    let mut failures = tally(&summary.pending);
     failures.retain(|failure| failure.failing_build() == build);
     failures
 }
@@ -336,28 +329,24 @@ fn is_alarm(failure: &ComparedFailure) -> bool {
 /// Keeps only the violations that the patch introduced in `result`, and those that follow them. Records the labels of the shared and
 /// the fixed ones.
 pub(super) fn apply_verdicts(verdicts: &[ComparedFailure], result: &mut SeedResult) {
-    let has_change = |change, record: &ViolationRecord| {
-        verdicts
-            .iter()
-            .any(|failure| failure.result == change && failure.signature == record.signature)
-    };
     let labels = |change| {
-        let records = result
-            .violations
-            .iter()
-            .chain(result.baseline_violations())
-            .filter(|record| has_change(change, record));
-        let labels: BTreeSet<_> = records.map(ViolationRecord::label).collect();
+        let has_change = |record: &&ViolationRecord| {
+            verdicts
+                .iter()
+                .any(|failure| failure.result == change && failure.signature == record.signature)
+        };
+        let records = result.violations.iter().chain(result.baseline_violations());
+        let labels: BTreeSet<_> = records
+            .filter(has_change)
+            .map(ViolationRecord::label)
+            .collect();
         Vec::from_iter(labels)
     };
     (result.shared, result.fixed) = (labels(Change::Shared), labels(Change::Fixed));
-    let mut introduced = result.violations.clone();
-    introduced.retain(|record| {
-        let mut later = verdicts
-            .iter()
-            .filter(|failure| failure.follows_introduced(verdicts));
-        has_change(Change::Introduced, record)
-            || later.any(|failure| failure.signature == record.signature)
+    result.retain_violations(|record| {
+        verdicts.iter().any(|failure| {
+            failure.signature == record.signature
+                && (failure.result == Change::Introduced || failure.follows_introduced(verdicts))
+        })
     });
-    result.keep_violations(introduced);
 }

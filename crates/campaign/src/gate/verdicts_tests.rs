@@ -76,8 +76,8 @@ impl Scripted {
         failures: &[([&'static str; 2], usize)],
         reruns: [&'static str; 2],
     ) -> Self {
-        let failures = failures.iter();
         let mut seeds: Vec<_> = failures
+            .iter()
             .flat_map(|(run, times)| vec![*run; *times])
             .collect();
         seeds.resize(count, ["", ""]);
@@ -117,8 +117,9 @@ impl Scripted {
 }
 
 fn verdict<'a>(summary: &'a Summary, signature: &str) -> &'a ComparedFailure {
-    let mut failures = summary.compared.iter();
-    failures
+    summary
+        .compared
+        .iter()
         .find(|failure| failure.signature == signature)
         .unwrap()
 }
@@ -219,8 +220,11 @@ fn a_failure_is_announced_at_its_first_seed_that_passes_on_the_baseline() {
     let mut summary = Summary::default();
     let announced = [0, 1, 2].map(|seed| {
         let result = builds.result(seed);
-        let failures = summary.new_unconfirmed_failures(&result).into_iter();
-        let signatures: String = failures.map(|record| &*record.signature).collect();
+        let signatures: String = summary
+            .new_unconfirmed_failures(&result)
+            .into_iter()
+            .map(|record| &*record.signature)
+            .collect();
         summary.merge(Summary::of(&result)).unwrap();
         signatures
     });

@@ -11,11 +11,13 @@ use engine::describe::counted;
 use releases::Release;
 use search::explore::{BugOverrides, DEFAULT_VOTERS, Exploration, RunMetrics, Workload};
 use serde::Serialize;
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use serde_json::{Value, json};
+use terminal::{CommandError, Console, Exit};
 use upgrade::{Brokers, Generator};
 use viewer::summary::{Block, Summary, Tone};
 
 use crate::given_args::one_of;
+use crate::output::diagnosis;
 use crate::output_args::{OutputArgs, OutputFormat};
 
 /// Arguments of `kraftsim bench`.
@@ -98,27 +100,25 @@ impl Benchmark {
                     bundled_recipe(name),
                     &releases,
                     BugOverrides::default(),
-                );
-                let exploration = exploration.expect("the profile comes with the program");
+                )
+                .expect("the profile comes with the program");
                 (1..=runs).for_each(|seed| on_run(&RunMetrics::of(&exploration.run_seed(seed))));
             }
-            Benchmark::All | Benchmark::Upgrade => {
-                let campaign = if self == Benchmark::All {
-                    all_profiles_campaign()
-                } else {
-                    upgrade_campaign()
-                };
-                for seed in 1..=runs {
-                    let result = campaign.run_seed(seed, &[]);
-                    on_run(&RunMetrics {
-                        events: result.events,
-                        messages: result.messages,
-                        simulated: Time::from_micros(result.simulated_us),
-                        hash: result.hash,
-                    });
-                }
-            }
+            Benchmark::All => run_campaign(&all_profiles_campaign(), runs, on_run),
+            Benchmark::Upgrade => run_campaign(&upgrade_campaign(), runs, on_run),
         }
+    }
+}
+
+fn run_campaign(campaign: &Campaign, runs: u64, mut on_run: impl FnMut(&RunMetrics)) {
+    for seed in 1..=runs {
+        let result = campaign.run_seed(seed, &[]);
+        on_run(&RunMetrics {
+            events: result.events,
+            messages: result.messages,
+            simulated: Time::from_micros(result.simulated_us),
+            hash: result.hash,
+        });
     }
 }
 
@@ -138,7 +138,7 @@ fn all_profiles_campaign() -> Campaign {
                 .expect("the profile comes with the program");
         (profile.name(), exploration, *weight)
     });
-    Campaign::from_profiles(profiles.collect(), false)
+    Campaign::from_profiles(profiles.collect())
 }
 
 #[derive(Serialize)]
@@ -152,10 +152,8 @@ struct Measurement {
     simulated_us: u64,
     /// The median of the repetitions.
     cpu_us: u64,
-    #[serde(rename = "least_cpu_us")]
-    min_cpu_us: u64,
-    #[serde(rename = "most_cpu_us")]
-    max_cpu_us: u64,
+    least_cpu_us: u64,
+    most_cpu_us: u64,
     peak_rss_bytes: Option<u64>,
     hash: String,
 }
@@ -166,13 +164,13 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
         return Ok(Exit::failed_if((!growth::run_like_library(file)?).into()));
     }
     if let Some(names) = &args.growth {
-        let rows = growth::measure(names).map_err(|error| Diagnosis::new(error.to_string()))?;
-        match args.output.format() {
-            OutputFormat::Json => {
-                writeln!(console.out, "{}", serde_json::json!({ "growth": rows }))?;
-            }
-            OutputFormat::Text => console.print_blocks(&[growth::table(&rows).into()])?,
-        }
+        let rows = growth::measure(names).map_err(diagnosis)?;
+        print(
+            args,
+            &json!({ "growth": rows }),
+            growth::table(&rows).into(),
+            console,
+        )?;
         return Ok(Exit::Success);
     }
     for (benchmark, default_runs) in BENCHMARKS {
@@ -186,22 +184,28 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
             &[DEFAULT_VOTERS]
         };
         for voters in voters {
-            let result = measure((benchmark, *voters), runs, args.times);
-            match args.output.format() {
-                OutputFormat::Json => {
-                    let line = serde_json::to_string(&result).map_err(std::io::Error::from)?;
-                    writeln!(console.out, "{line}")?;
-                }
-                // Each result is printed at once, because a benchmark can take minutes.
-                OutputFormat::Text => console.print_blocks(&[describe(benchmark, &result)])?,
-            }
-            console.out.flush()?;
+            // Each result is printed at once, because a benchmark can take minutes.
+            let result = measure(benchmark, *voters, runs, args.times);
+            print(args, &json!(result), describe(&result), console)?;
         }
     }
     Ok(Exit::Success)
 }
 
-fn measure((benchmark, voters): (Benchmark, u64), runs: u64, repetitions: u64) -> Measurement {
+fn print(
+    args: &BenchArgs,
+    document: &Value,
+    text: Block,
+    console: &mut Console,
+) -> std::io::Result<()> {
+    match args.output.format() {
+        OutputFormat::Json => writeln!(console.out, "{document}")?,
+        OutputFormat::Text => console.print_blocks(&[text])?,
+    }
+    console.out.flush()
+}
+
+fn measure(benchmark: Benchmark, voters: u64, runs: u64, repetitions: u64) -> Measurement {
     process::reset_peak_rss();
     let mut cpu_us = Vec::new();
     let (mut sum, mut digest) = (RunMetrics::default(), Digest::new());
@@ -225,16 +229,16 @@ fn measure((benchmark, voters): (Benchmark, u64), runs: u64, repetitions: u64) -
         messages: sum.messages,
         simulated_us: sum.simulated.as_micros(),
         cpu_us: cpu_us[cpu_us.len() / 2],
-        min_cpu_us: cpu_us[0],
-        max_cpu_us: cpu_us[cpu_us.len() - 1],
+        least_cpu_us: cpu_us[0],
+        most_cpu_us: cpu_us[cpu_us.len() - 1],
         peak_rss_bytes: process::peak_rss_bytes(),
         hash: format!("{:016x}", digest.value()),
     }
 }
 
-fn describe(benchmark: Benchmark, measurement: &Measurement) -> Block {
+fn describe(measurement: &Measurement) -> Block {
     let median = measurement.cpu_us;
-    let (fastest, slowest) = (measurement.min_cpu_us, measurement.max_cpu_us);
+    let (fastest, slowest) = (measurement.least_cpu_us, measurement.most_cpu_us);
     let nonzero_cpu_us = median.max(1);
     let spread = if fastest == slowest {
         String::new()
@@ -264,7 +268,7 @@ fn describe(benchmark: Benchmark, measurement: &Measurement) -> Block {
     let work = format!(
         "{voters}{runs}, {events} events, {messages} messages, {cpu_ms} ms{spread} of CPU, {peak_mib} MiB at most, hash {hash}"
     );
-    Summary::new(Tone::Strong, benchmark.name(), speed)
+    Summary::new(Tone::Strong, measurement.workload, speed)
         .with(Block::text(work))
         .into()
 }

@@ -15,7 +15,7 @@ use viewer::summary::{Block, Summary, Table, Tone, whole};
 
 use super::run::{RunArgs, run_sources};
 use crate::output::strings;
-use crate::output_args::{OutputArgs, OutputFormat};
+use crate::output_args::OutputArgs;
 
 /// The relative path and the content of a file.
 type EmbeddedFile = (&'static str, &'static [u8]);
@@ -175,12 +175,6 @@ fn title(content: &[u8]) -> String {
 fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let mut files = select(&args.names)?;
     files.retain(|(name, _)| is_scenario(name) || is_upgrade_path(name));
-    if args.output.format() == OutputFormat::Json {
-        let row = |(name, content): &EmbeddedFile| json!({ "name": name, "title": title(content) });
-        let examples: Value = files.iter().map(row).collect();
-        files::json::print(console, &json!({ "examples": examples }))?;
-        return Ok(Exit::Success);
-    }
     let sample = format!("This includes the sample cluster in {SAMPLE_DIR}/three-controllers.");
     let mut summary = Summary::section(counted(files.len() as u64, "example"))
         .with(Block::command(
@@ -195,7 +189,14 @@ fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
             .map(|(name, content)| [(*name).to_owned(), title(content)]);
         summary.push(Table::of_rows(rows));
     }
-    console.print(&summary, Detail::Brief)?;
+    let examples = files
+        .iter()
+        .map(|(name, content)| json!({ "name": name, "title": title(content) }));
+    args.output.print(
+        console,
+        &summary,
+        &json!({ "examples": examples.collect::<Value>() }),
+    )?;
     Ok(Exit::Success)
 }
 
@@ -255,8 +256,9 @@ fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandE
     let mut files = select(&names)?;
     files.retain(|(name, _)| is_scenario(name));
     // Fall back to the working directory, because a minimal container has no `/tmp`.
-    let temporary = tempfile::tempdir().or_else(|_| tempfile::tempdir_in("."));
-    let temporary = temporary.map_err(|error| write_error(&error))?;
+    let temporary = tempfile::tempdir()
+        .or_else(|_| tempfile::tempdir_in("."))
+        .map_err(|error| write_error(&error))?;
     let root = temporary.path().join("examples");
     write(&root, &with_data_files(&files))?;
     let paths: Vec<PathBuf> = files.iter().map(|(name, _)| root.join(name)).collect();

@@ -23,13 +23,13 @@ use search::exhaust::{Bounds, ExhaustiveSearch, Reductions};
 use terminal::{CommandError, Console, Exit, catch_interrupt, progress_bar};
 
 use self::reproduce::Reproducer;
-use self::results::{Limit, ScenarioChanges, SearchSummary};
+use self::results::{Limit, SearchSummary};
 use super::bench::process::peak_rss_bytes;
-use super::run::render::print_search_warnings;
+use super::run::render::{print_search_warnings, print_warnings};
 use super::{observe, outcomes};
 use crate::accept::AcceptArgs;
 use crate::jobs_args::JobsArgs;
-use crate::output::{check_output_file, reject};
+use crate::output::{check_output_file, line_at, reject};
 use crate::release_args::{OverrideArgs, release_parser};
 use crate::verdict::{CommandOutcome, VerdictArgs};
 
@@ -143,7 +143,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     args.observe.check(&source)?;
     let (jobs, started_at) = (args.jobs.start()?, Instant::now());
     let mut options = args.overrides.options(args.kafka)?;
-    options.questions = args.observe.questions();
+    options.questions.clone_from(&args.observe.questions);
     let (scenario, inputs) = match parse_with_files(&source) {
         Ok(parsed) => parsed,
         Err(problem) => return reject(console, &problem),
@@ -174,77 +174,84 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         Some(Ok(search)) => search,
         Some(Err(reason)) => return start::refuse(console, &reproducer, accepted, reason),
     };
-    super::run::render::print_warnings(console, &source, &search.warnings)?;
+    print_warnings(console, &source, &search.warnings)?;
     if args.no_reductions {
         search.reductions = Reductions::Off;
     }
     let mut summary = search_by_depth(args, &search, &jobs, started_at, args.bounds().depth());
     let warnings = &summary.results.warnings;
     print_search_warnings(console, (&source, &scenario), &search.warnings, warnings)?;
-    let from_line = start::line_number(&source, &scenario, start);
-    summary.changes =
-        ScenarioChanges::of(&search, &source.text, from_line, args.from_line.is_some());
-    reproducer.expect_line = summary.changes.moved_lines.first().copied();
+    summary.from_line = start::line_number(&source, &scenario, start);
+    summary.is_line_chosen = args.from_line.is_some();
+    summary.moved_lines = search
+        .expectations
+        .iter()
+        .map(|line| line_at(&source.text, line.span.start))
+        .collect();
+    reproducer.expect_line = summary.moved_lines.first().copied();
     let repeat =
         |end: &_, commands: &_| reproducer.command(summary.results.scripts.get(end), commands);
     summary.rows = results::rows(&summary.results, &source.masked_text(), repeat);
-    let ends = summary.results.outcomes.iter();
-    let paths = ends.map(|(end, (count, commands))| (&end.answers, *count, (end, &commands[..])));
+    let paths = summary
+        .results
+        .outcomes
+        .iter()
+        .map(|(end, (count, commands))| (&end.answers, *count, (end, &commands[..])));
     summary.observed = observe::groups(&options.questions, paths, |(end, commands)| {
         repeat(end, commands)
     });
-    let changes = outcomes::scenario_rule_changes(&source.text, &options);
-    let additions = (changes, &options.bug_overrides.with[..]);
-    let search_without = |id: &str| search_from(start, &outcomes::revert_rule(&options, id))?.ok();
-    summary.unused_rules =
-        unused_rules(args, (&search, &summary), additions, &jobs, search_without);
+    summary.unused_rules = outcomes::unused_in_scenario(&source.text, &options, |id| {
+        let reverted = search_from(start, &outcomes::revert_rule(&options, id));
+        // If the effect of a change cannot be determined, it is assumed to have one.
+        reverted
+            .and_then(Result::ok)
+            .is_none_or(|reverted| differs(args, &jobs, (&search, &summary), reverted))
+    });
     outcomes::warn_unused_rules(console, &summary.unused_rules, "every path is")?;
     summary.add_doubts(&scenario, &options);
-    output_results(args, &summary, (&reproducer, &inputs), console)
+    output_results(args, &search, &summary, &reproducer, &inputs, console)
 }
 
 fn output_results(
     args: &ExhaustArgs,
-    search: &SearchSummary,
-    (reproducer, inputs): (&Reproducer<'_>, &InputFiles),
+    search: &ExhaustiveSearch,
+    summary: &SearchSummary,
+    reproducer: &Reproducer<'_>,
+    inputs: &InputFiles,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let failing_text = reproducer.failing_text(&search.results)?;
+    let failing_text = reproducer.failing_text(&summary.results)?;
     let written = args.write.as_deref().zip(failing_text);
     let write_result = written.map(|(file, text)| reproducer.write(file, &text, inputs));
-    let written = (write_result.as_ref()).and_then(|result| result.as_deref().ok());
-    let summary = render::summary((search, args.bounds()), reproducer, written);
-    let verdict = CommandOutcome::new("exhaust", &search.results.batch, &summary)
+    let written = write_result
+        .as_ref()
+        .and_then(|result| result.as_deref().ok());
+    let answer = render::answer(search, summary, args.bounds(), reproducer, written);
+    let verdict = CommandOutcome::new("exhaust", &summary.results.batch, &answer)
         .accepting(&args.accept.accept);
-    let document = || document::document(reproducer.source, args.bounds(), search);
+    let document = || document::document(reproducer.source, search, summary, args.bounds());
     let exit = args.output.give(console, &verdict, document)?;
     write_result.transpose()?;
     Ok(exit)
 }
 
-/// The ids of the rule changes that do not affect the search. `search_without(id)` builds the same search with that change reverted.
-fn unused_rules(
+/// Whether the `reverted` search, which lacks one change, can have other paths than the finished one.
+fn differs(
     args: &ExhaustArgs,
-    (search, summary): (&ExhaustiveSearch, &SearchSummary),
-    (changes, injected): (Vec<releases::RuleChange>, &[String]),
     jobs: &Jobs,
-    search_without: impl Fn(&str) -> Option<ExhaustiveSearch>,
-) -> Vec<String> {
-    // The closure returns whether the change affects the search. If that cannot be determined, it assumes so.
-    outcomes::unused_rules(changes, injected, |id| {
-        let Some(mut reverted) = search_without(id).filter(|_| summary.limit.is_none()) else {
-            return true;
-        };
-        reverted.reductions = search.reductions;
-        // Compare the fault-free paths first: they are cheap, and usually differ already.
-        let hash = |search, depth| {
-            search_by_depth(args, search, jobs, Instant::now(), depth)
-                .results
-                .hash
-        };
-        hash(&reverted, 0) != hash(search, 0)
-            || hash(&reverted, args.bounds().depth()) != summary.results.hash
-    })
+    (search, summary): (&ExhaustiveSearch, &SearchSummary),
+    mut reverted: ExhaustiveSearch,
+) -> bool {
+    reverted.reductions = search.reductions;
+    let hash = |search, depth| {
+        search_by_depth(args, search, jobs, Instant::now(), depth)
+            .results
+            .hash
+    };
+    // Compare the fault-free paths first: they are cheap, and usually differ already.
+    summary.limit.is_some()
+        || hash(&reverted, 0) != hash(search, 0)
+        || hash(&reverted, args.bounds().depth()) != summary.results.hash
 }
 
 /// Searches by iterative deepening: first the run without faults, then all runs with one fault, and so on.
@@ -255,17 +262,14 @@ fn search_by_depth(
     started_at: Instant,
     max_depth: u32,
 ) -> SearchSummary {
-    let (time_limit, reached_limit) = (args.length, OnceLock::new());
+    let reached_limit = OnceLock::new();
     let must_stop = || {
-        let reached = if jobs.interrupted() {
-            Some(Limit::Signal)
-        } else {
-            (started_at.elapsed() > time_limit).then_some(Limit::Time)
-        };
-        reached
-            .map(|reached| reached_limit.get_or_init(|| reached))
-            .or(reached_limit.get())
-            .is_some()
+        if jobs.interrupted() {
+            reached_limit.get_or_init(|| Limit::Signal);
+        } else if started_at.elapsed() > args.length {
+            reached_limit.get_or_init(|| Limit::Time);
+        }
+        reached_limit.get().is_some()
     };
     let mut summary = SearchSummary::default();
     for depth in 0..=max_depth {

@@ -4,7 +4,6 @@
 mod commands;
 mod compare;
 mod conditions;
-mod document;
 mod errors;
 mod harms;
 mod index;
@@ -19,16 +18,14 @@ use clap::Args;
 use invariants::known_failures::findings;
 use invariants::{Invariants, Skip};
 use rehearse::verdict::Accepted;
-use releases::{KnownBug, Mutant, Release, RuleRow};
-use serde_json::{Value, json};
+use releases::{KnownBug, Mutant, Release};
+use serde_json::json;
 use terminal::{CommandError, Console, Diagnosis, Exit};
-use viewer::summary::Summary;
 
-use self::document::Name;
+use self::compare::Comparison;
 use self::index::Kind;
-use self::parts::{InvariantEntry, reference_rules};
-use self::tickets::Ticket;
-use crate::output_args::{OutputArgs, OutputFormat};
+use self::parts::{Topic, combined, rule_rows};
+use crate::output_args::OutputArgs;
 
 /// Arguments of `kraftsim explain`.
 #[derive(Clone, Debug, Args)]
@@ -50,25 +47,6 @@ pub struct ExplainArgs {
     pub output: OutputArgs,
 }
 
-enum Topic {
-    Index,
-    /// All names of one kind.
-    List(Kind),
-    Release(Release),
-    Rule(Vec<RuleRow>),
-    Activation(Vec<RuleRow>),
-    /// An optional introduction, and the rules that differ.
-    Comparison(Option<&'static str>, compare::Comparison),
-    KnownBug(&'static KnownBug),
-    Description(Name, &'static str),
-    Ticket(Ticket),
-    Invariants(Vec<InvariantEntry>),
-    Errors(errors::Explanation),
-    Conditions(conditions::Explanation),
-    Commands(Vec<commands::Command>),
-    Definition(terms::Definition),
-}
-
 /// Runs the command.
 pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandError> {
     if args.page {
@@ -76,96 +54,100 @@ pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandErr
         return Ok(Exit::Success);
     }
     let topic = match (args.subject.as_deref(), args.other) {
+        (None, _) => index::overview(),
+        (Some(name), None) => find(name)?,
         (Some(first), Some(other)) => {
             let first = files::rule_files::release(first).map_err(Diagnosis::new)?;
-            Topic::Comparison(None, compare::Comparison::new(&[first, other]))
+            Comparison::new(&[first, other]).topic(None)
         }
-        (query, _) => find(query)?,
     };
-    match args.output.format() {
-        OutputFormat::Json => files::json::print(console, &document(&topic))?,
-        OutputFormat::Text => {
-            let mut page = page(&topic);
-            // A command can share its name with something else, as `observers` does with an assumption.
-            if !matches!(topic, Topic::Commands(_)) {
-                let commands = args.subject.as_deref().and_then(commands::named);
-                page.extend(commands.as_deref().map(commands::page));
-            }
-            console.print(&page, args.output.detail())?;
-        }
-    }
+    args.output.print(console, &topic.page, &topic.document)?;
     Ok(Exit::Success)
 }
 
-fn find(query: Option<&str>) -> Result<Topic, Diagnosis> {
-    let Some(name) = query else {
-        return Ok(Topic::Index);
+fn find(name: &str) -> Result<Topic, Diagnosis> {
+    let Some(mut topic) = find_release(name)?.or_else(|| find_name(name)) else {
+        return commands::find(name)
+            .map(|commands| Topic::new(commands::page(&commands), json!({ "commands": commands })))
+            .or_else(|| tickets::find(name))
+            .ok_or_else(|| unknown_name_error(name));
     };
-    if let Some(kind) = Kind::named(name) {
-        return Ok(Topic::List(kind));
-    }
-    match name.parse::<Release>() {
-        Ok(release) => return Ok(Topic::Release(release)),
+    // A command can share its name with something else, as `observers` does with an assumption.
+    topic
+        .page
+        .extend(commands::named(name).as_deref().map(commands::page));
+    Ok(topic)
+}
+
+/// Fails if `name` has the form of a release or a rule-set file, but is none.
+fn find_release(name: &str) -> Result<Option<Topic>, Diagnosis> {
+    let release = match name.parse::<Release>() {
+        Ok(release) => release,
         Err(unknown)
             // A log line can begin with a date, which resembles a release.
             if (unknown.not_modelled().is_some() || unknown.rule_error().is_some())
                 && !is_log_line(name)
                 || scenario::rule_file::is_rule_file(name) =>
         {
-            return files::rule_files::release(name)
-                .map(Topic::Release)
-                .map_err(Diagnosis::new);
+            files::rule_files::release(name).map_err(Diagnosis::new)?
         }
-        Err(_) => {}
+        Err(_) => return Ok(None),
+    };
+    Ok(Some(pages::release(release)))
+}
+
+/// Looks up the names that take precedence over a scenario command.
+fn find_name(name: &str) -> Option<Topic> {
+    let is_match = |known: &str| known.eq_ignore_ascii_case(name);
+    if let Some(kind) = Kind::named(name) {
+        return Some(kind.topic());
     }
-    if name.eq_ignore_ascii_case("activation") {
-        let mut rows = reference_rules().rows();
-        rows.retain(compare::affects_activation);
-        return Ok(Topic::Activation(rows));
+    if is_match("activation") {
+        return Some(pages::activation());
     }
-    if name.eq_ignore_ascii_case("KIP-1170") {
-        let comparison = compare::Comparison::of_kip_1170();
-        return Ok(Topic::Comparison(Some(compare::KIP_1170), comparison));
+    if is_match("KIP-1170") {
+        return Some(Comparison::of_kip_1170().topic(Some(compare::KIP_1170)));
     }
     if let Ok(bug) = KnownBug::named(name) {
-        return Ok(Topic::KnownBug(bug));
+        return Some(pages::known_bug(bug));
     }
-    let summary = |name, summary| Ok(Topic::Description(name, summary));
     if let Some(mutant) = Mutant::named(name) {
-        return summary(Name::Mutant(mutant.name()), mutant.summary());
+        let kind = "an artificial bug: no release has it, and --with adds it";
+        return Some(pages::description(
+            "mutant",
+            mutant.name(),
+            mutant.summary(),
+            kind,
+        ));
     }
-    let is_match = |known: &str| known.eq_ignore_ascii_case(name);
     if let Some((name, text)) = findings().find(|(known, _)| is_match(known)) {
-        return summary(Name::Finding(name), text);
+        let kind = "a known bug that --with and --without cannot switch";
+        return Some(pages::description("finding", name, text, kind));
     }
     if let Some(skip) = Skip::ALL.iter().find(|skip| is_match(skip.name())) {
-        return summary(Name::Skipped(skip.name()), skip.reason());
+        return Some(pages::description(
+            "skipped",
+            skip.name(),
+            skip.reason(),
+            "a skipped check",
+        ));
     }
     let mut invariants = Invariants::catalogue();
     invariants.retain(|(id, ..)| is_match(id));
     if !invariants.is_empty() {
-        return Ok(Topic::Invariants(invariants));
+        return Some(pages::invariants(&invariants));
     }
-    let mut rules = reference_rules().rows();
+    let mut rules = rule_rows();
     rules.retain(|row| is_match(row.name) || is_match(&row.full_name()));
     if !rules.is_empty() {
-        return Ok(Topic::Rule(rules));
+        return Some(pages::rules(
+            combined(rules.iter().map(pages::rule)),
+            &rules,
+        ));
     }
-    if let Some(conditions) = conditions::find(name) {
-        return Ok(Topic::Conditions(conditions));
-    }
-    if let Some(errors) = errors::find(name) {
-        return Ok(Topic::Errors(errors));
-    }
-    if let Some(definition) = terms::find(name) {
-        return Ok(Topic::Definition(definition));
-    }
-    if let Some(commands) = commands::find(name) {
-        return Ok(Topic::Commands(commands));
-    }
-    tickets::find(name)
-        .map(Topic::Ticket)
-        .ok_or_else(|| unknown_name_error(name))
+    conditions::find(name)
+        .or_else(|| errors::find(name).map(|errors| errors.topic()))
+        .or_else(|| terms::find(name).map(|term| Topic::new(term.page(), json!(term))))
 }
 
 fn is_log_line(text: &str) -> bool {
@@ -204,46 +186,6 @@ fn unknown_name_error(name: &str) -> Diagnosis {
     ))
 }
 
-fn page(topic: &Topic) -> Summary {
-    match topic {
-        Topic::Index => index::page(),
-        Topic::List(kind) => kind.page(),
-        Topic::Release(release) => pages::release(*release),
-        Topic::Rule(rows) => parts::combined(rows.iter().map(pages::rule)),
-        Topic::Activation(rows) => pages::activation(rows),
-        Topic::Comparison(introduction, comparison) => comparison.page(*introduction),
-        Topic::KnownBug(bug) => pages::known_bug(bug),
-        Topic::Description(name, summary) => pages::description(name, summary),
-        Topic::Ticket(ticket) => pages::ticket(ticket),
-        Topic::Invariants(entries) => parts::combined(entries.iter().map(pages::invariant)),
-        Topic::Conditions(conditions) => conditions.page(),
-        Topic::Commands(commands) => commands::page(commands),
-        Topic::Errors(errors) => errors.page(),
-        Topic::Definition(definition) => definition.page(),
-    }
-}
-
-fn document(topic: &Topic) -> Value {
-    match topic {
-        Topic::List(Kind::Invariants) => document::invariants(&Invariants::catalogue()),
-        Topic::List(Kind::Conditions) => conditions::all().document(),
-        Topic::List(Kind::Errors) => errors::all().document(),
-        Topic::List(Kind::Commands) => json!({ "commands": commands::all() }),
-        Topic::Commands(commands) => json!({ "commands": commands }),
-        Topic::Index | Topic::List(_) => document::index(&reference_rules()),
-        Topic::Release(release) => document::release(*release),
-        Topic::KnownBug(bug) => document::known_bug(bug),
-        Topic::Conditions(conditions) => conditions.document(),
-        Topic::Errors(errors) => errors.document(),
-        Topic::Comparison(_, comparison) => comparison.document(),
-        Topic::Ticket(ticket) => json!(ticket),
-        Topic::Definition(definition) => json!(definition),
-        Topic::Invariants(invariants) => document::invariants(invariants),
-        Topic::Rule(rows) | Topic::Activation(rows) => document::rules(rows),
-        Topic::Description(name, summary) => document::description(name, summary),
-    }
-}
-
 #[test]
 fn the_name_of_a_problem_leads_to_the_commands_that_describe_it() {
     for (name, is_problem) in [
@@ -252,7 +194,7 @@ fn the_name_of_a_problem_leads_to_the_commands_that_describe_it() {
         ("no-controler", false),
         ("all", false),
     ] {
-        let error = find(Some(name)).err().unwrap().to_string();
+        let error = find(name).err().unwrap().to_string();
         assert_eq!(error.contains("`rehearse`"), is_problem, "{error}");
     }
 }

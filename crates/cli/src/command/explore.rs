@@ -19,14 +19,12 @@ mod meaning;
 pub mod merge;
 mod patch;
 mod path_failures;
-mod precaution;
 mod profile_parser;
 mod release_set;
 mod render;
 mod report;
 mod rule_sets;
 mod shard;
-mod signatures;
 mod stored_configs;
 mod stored_options;
 mod table;
@@ -46,14 +44,10 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 
 pub use self::arguments::ExploreArgs;
 pub(crate) use self::arguments::parse_time_limit;
-pub(crate) use self::render::describe_counts;
+
 use crate::output::check_output_file;
 
 fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
-    let quorum_only_error = |option: &str| {
-        Diagnosis::new(format!("{option} is for --profile quorum"))
-            .advice("the other profiles have no situations")
-    };
     if args.runs_upgrade_paths() && args.profile != ProfileKind::Latest {
         let message = format!(
             "--from and --to cannot be used with --profile {}",
@@ -61,12 +55,12 @@ fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
         );
         return Err(Diagnosis::new(message).advice("leave out --profile"));
     }
-    let is_quorum = args.profile == ProfileKind::Faults(Profile::Quorum);
-    if !is_quorum && args.table {
-        return Err(quorum_only_error("--table"));
-    }
-    if !is_quorum && !args.situations.is_empty() {
-        return Err(quorum_only_error("--situation"));
+    if args.profile != ProfileKind::Faults(Profile::Quorum)
+        && (args.table || !args.situations.is_empty())
+    {
+        let option = if args.table { "--table" } else { "--situation" };
+        return Err(Diagnosis::new(format!("{option} is for --profile quorum"))
+            .advice("the other profiles have no situations"));
     }
     if args.table && args.needs_one_seed() {
         let message = "--trace and --log are for one seed, and --table runs many";
@@ -117,11 +111,10 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     jars::check(args)?;
     let args = &args.resolve_releases()?;
     let builds = args.builds();
-    let time_limit = args.length;
-    let mut runner = Runner::new(args.jobs.start()?, time_limit);
+    let mut runner = Runner::new(args.jobs.start()?, args.length);
     runner.on_slow_seed = render::warn_slow_seed;
     if args.writes_failures() || args.baseline.is_some() && args.shard.is_none() {
-        runner.shrink_reserve = time_limit.unwrap_or_default() / 4;
+        runner.shrink_reserve = args.length.unwrap_or_default() / 4;
     }
     runner.until_saturated = args.counting.until_saturated;
     if args.table {
@@ -171,13 +164,13 @@ fn explore(
     mut ledger: Ledger,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let seeds = ledger.resume_file().remaining(args.seeds);
-    let failed_earlier = ledger.resume_file().failed_in(args.seeds);
-    for search in ledger.resume_file().foreign_searches() {
+    let seeds = ledger.resume_file.remaining(args.seeds);
+    let failed_earlier = ledger.resume_file.failed_in(args.seeds);
+    for search in ledger.resume_file.foreign_searches() {
         render::note_foreign_search(console, &search)?;
     }
     print_earlier_results(console, args, &seeds, &failed_earlier)?;
-    let earlier = (ledger.resume_file().batch(args.seeds)?, failed_earlier);
+    let earlier = (ledger.resume_file.batch(args.seeds)?, failed_earlier);
     let progress = render::progress(runner, seeds.iter().map(|range| range.count()).sum());
     let (mut summary, stop_reason) = runner.run(campaign, &seeds, |result, summary_so_far| {
         if args.check_jars().is_err() {

@@ -47,11 +47,10 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
     }
 }
 
-fn print(feature: &FeatureDependencies, console: &mut Console) -> Result<(), CommandError> {
+fn print(feature: &FeatureDependencies, console: &mut Console) -> std::io::Result<()> {
     let name = describe_level(&feature.name, feature.level, feature.metadata_version);
     if feature.dependencies.is_empty() {
-        writeln!(console.out, "{name} has no dependencies.")?;
-        return Ok(());
+        return writeln!(console.out, "{name} has no dependencies.");
     }
     writeln!(console.out, "{name} requires:")?;
     for (required_feature, level, metadata_version) in &feature.dependencies {
@@ -62,10 +61,8 @@ fn print(feature: &FeatureDependencies, console: &mut Console) -> Result<(), Com
 }
 
 fn describe_level(name: &str, level: i16, metadata_version: Option<&str>) -> String {
-    metadata_version.map_or_else(
-        || format!("{name}={level}"),
-        |version| format!("{name}={level} ({version})"),
-    )
+    let version = metadata_version.map_or_default(|version| format!(" ({version})"));
+    format!("{name}={level}{version}")
 }
 
 fn entry(feature: &FeatureDependencies) -> Value {

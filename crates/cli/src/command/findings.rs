@@ -17,7 +17,6 @@ use crate::verdict::{headline, qualify};
 const MAX_DESCRIBED: usize = 3;
 
 /// The first run that has a problem.
-#[derive(Clone)]
 pub(super) struct Trigger {
     /// The added faults, in words.
     pub(super) faults: Vec<String>,

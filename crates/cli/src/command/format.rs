@@ -283,10 +283,14 @@ fn print_records(plan: &FormatPlan, console: &mut Console) -> Result<(), Command
 }
 
 fn document(rules: &Rules, plan: &FormatPlan, disk: &mut StdDisk) -> Value {
-    let records = plan.bootstrap_records.iter();
-    let records = records.map(|record| files::json::record(record, Secrets::Redacted));
-    let unreadable = plan.unreadable.iter();
-    let unreadable = unreadable.map(|(path, problem)| json!({ "path": path, "problem": problem }));
+    let records = plan
+        .bootstrap_records
+        .iter()
+        .map(|record| files::json::record(record, Secrets::Redacted));
+    let unreadable = plan
+        .unreadable
+        .iter()
+        .map(|(path, problem)| json!({ "path": path, "problem": problem }));
     let directories = plan.directories.iter().map(|directory| {
         let PlannedDirectory { path, kind, meta } = directory;
         let files = plan.files_of(path).into_iter().map(|name| {

@@ -19,7 +19,6 @@ use itertools::Itertools as _;
 
 use releases::{Release, RuleChange};
 use terminal::{CommandError, Console, Diagnosis, Exit, with_progress};
-use viewer::summary::Block;
 
 use self::grid::outcomes_of;
 use self::verdicts::Matrix;
@@ -28,7 +27,7 @@ use super::run::html::HtmlOptions;
 use crate::accept::AcceptArgs;
 use crate::builds::{self, Builds};
 use crate::jobs_args::JobsArgs;
-use crate::release_args::release_or_jars_parser;
+use crate::release_args::{release_or_jars_parser, with_rules};
 use crate::verdict::{CommandOutcome, VerdictArgs, exit_status, headline};
 
 const AFTER_HELP: &str = "\
@@ -64,7 +63,7 @@ pub struct MatrixArgs {
 
 /// Runs the command.
 pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let (jobs, command_line) = (args.jobs.start()?, &console.typed);
+    let jobs = args.jobs.start()?;
     let mut args = args.clone();
     let builds = Builds::unify(&mut args.kafka);
     if !builds.is_empty() && !args.rules.is_empty() {
@@ -80,15 +79,18 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     };
     let cells = with_progress("starting the servers", || grid::compute(releases, &jobs));
     builds.check()?;
-    let cells = (releases, cells.map_err(Diagnosis::new)?);
+    let cells = cells.map_err(Diagnosis::new)?;
     let matrix = with_progress("judging the cells", || {
-        Matrix::judge(cells, builds.releases(), accepted.as_ref(), &jobs)
+        Matrix::judge(releases, cells, builds.releases(), accepted.as_ref(), &jobs)
     });
     builds.check()?;
     let matrix = matrix?;
     let mut batch = matrix.batch();
-    let requested = releases.iter().flat_map(|release| release.changes());
-    let requested: Vec<RuleChange> = requested.copied().collect();
+    let requested: Vec<_> = releases
+        .iter()
+        .flat_map(|release| release.changes())
+        .copied()
+        .collect();
     // The outcomes do not show every effect of a rule, so a failed cell counts as one.
     let unused = match batch.results().failed {
         0 => unused_rules(&matrix, requested.clone(), &jobs),
@@ -99,18 +101,16 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     }
     batch.doubts.extend(outcomes::doubts(&unused, &requested));
     let mut summary = answer::answer(&matrix, &batch);
-    if !builds.is_empty() {
-        summary.push(Block::note(crate::jars_args::limitations().join(" ")));
-    }
+    summary.extend(builds.limitations());
     if let Some(path) = &args.report {
         let mut html = HtmlOptions::answering(&summary);
-        html.command_line = Some(command_line);
+        html.command_line = Some(&console.typed);
         jobs.install(|| report::save(path, &matrix, (&selected, builds.releases()), html))?;
     }
     outcomes::warn_unused_rules(console, &unused, "every cell is")?;
     builds.print_notes(console)?;
     if args.csv {
-        table::csv(&matrix, console.out)?;
+        document::csv(&matrix, console.out)?;
         console.print_aside(&summary, args.output.detail())?;
         return Ok(exit_status(&batch));
     }
@@ -146,10 +146,7 @@ impl MatrixArgs {
         };
         let mut selected = Vec::new();
         for release in requested {
-            let changed = release
-                .with_rules(&self.rules)
-                .map_err(|error| Diagnosis::new(error.to_string()).at("--rule"))?;
-            selected.extend([*release, changed]);
+            selected.extend([*release, with_rules(*release, &self.rules)?]);
         }
         Ok(selected.into_iter().unique().collect())
     }

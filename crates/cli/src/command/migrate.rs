@@ -13,13 +13,13 @@ use files::loader::Loader;
 use files::problems::LocatedProblem;
 use files::scenarios::{self, ScenarioText};
 use scenario::action::Declaration;
-use scenario::{LineColumn, Scenario, Statement, VERSION, old};
+use scenario::{Scenario, Statement, VERSION, old};
 use terminal::{CommandError, Console, Detail, Exit};
 use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::run::report::{RunReport, with_text};
 use super::run::{findings, run_scenario};
-use crate::output::{overwrite, reject};
+use crate::output::{line_at, nonzero, overwrite, reject};
 
 const AFTER_HELP: &str = "\
 Every command reads older files as they are, so converting them is optional. A converted file has the same run and the same result, \
@@ -79,20 +79,16 @@ pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandErr
         "{} of {total} converted to version {VERSION}",
         written.len()
     )];
-    for (count, state) in [
+    let reason = if interrupt.is_received() {
+        "not reached"
+    } else {
+        "skipped after an error"
+    };
+    parts.extend(nonzero([
         (failing_count, "of them failing"),
         (current_count, "up to date"),
-        (
-            skipped_count,
-            if interrupt.is_received() {
-                "not reached"
-            } else {
-                "skipped after an error"
-            },
-        ),
-    ] {
-        parts.extend((count > 0).then(|| format!("{count} {state}")));
-    }
+        (skipped_count, reason),
+    ]));
     let (tone, label) = match (skipped_count, failing_count) {
         (0, 0) => (Tone::Good, "done"),
         (0, _) => (Tone::Warning, "done"),
@@ -155,18 +151,20 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
             before = other;
         }
     }
-    let violations = before.outcome.unexpected_violations();
-    let expected: BTreeSet<&str> = violations
-        .map(|violation| violation.id)
-        .filter(|_| args.expect_violations)
-        .collect();
-    if !expected.is_empty() {
-        before = run_text(&with_expected_violations(&before.source.text, &expected))?;
-        let change = |id| Block::text(format!("It expects a violation of {id}."));
-        changes.extend(expected.iter().map(change));
+    let mut stopped = Vec::new();
+    if args.expect_violations {
+        let expected: BTreeSet<&str> = before
+            .outcome
+            .unexpected_violations()
+            .map(|violation| violation.id)
+            .collect();
+        if !expected.is_empty() {
+            before = run_text(&with_expected_violations(&before.source.text, &expected))?;
+            let change = |id| Block::text(format!("It expects a violation of {id}."));
+            changes.extend(expected.iter().map(change));
+        }
+        stopped.extend(before.outcome.judgement.stopped_checks());
     }
-    let stopped = before.outcome.judgement.stopped_checks();
-    let stopped: Vec<_> = stopped.filter(|_| args.expect_violations).collect();
     if is_current && before.source.text == source.text && stopped.is_empty() {
         return Ok(None);
     }
@@ -253,7 +251,7 @@ fn lines_to_review(before: &RunReport, after: &RunReport) -> Vec<Block> {
     };
     let describe = |(_, new): (_, &Statement)| {
         let span = new.demand.span.start..new.command.span.end;
-        let line = LineColumn::from_offset(&text, span.start).line;
+        let line = line_at(&text, span.start);
         Block::text(format!("check line {line}: {}", &text[span]))
     };
     pairs.filter(is_changed).map(describe).collect()

@@ -15,13 +15,14 @@ use terminal::Diagnosis;
 use viewer::summary::{Block, Summary};
 
 use crate::output::node_numbers;
+use crate::vary::parse_checked;
 
 /// The option that groups runs.
 #[derive(Clone, Debug, Default, Args)]
 pub struct ObserveArgs {
     /// Group the runs by this at their end: `features`, `voters`, `bootstrap`, or a condition as in `expect`. It changes no verdict
-    #[arg(long, value_name = "WHAT", value_parser = parse_question)]
-    observe: Vec<Question>,
+    #[arg(long = "observe", value_name = "WHAT", value_parser = parse_question)]
+    pub(crate) questions: Vec<Question>,
 }
 
 fn parse_question(text: &str) -> Result<Question, String> {
@@ -32,22 +33,15 @@ fn parse_question(text: &str) -> Result<Question, String> {
 }
 
 impl ObserveArgs {
-    pub(crate) fn questions(&self) -> Vec<Question> {
-        self.observe.clone()
-    }
-
     /// Refuses a condition about something that the scenario cannot have, such as a node.
     pub(crate) fn check(&self, source: &ScenarioText) -> Result<(), Diagnosis> {
-        for question in &self.observe {
+        for question in &self.questions {
             let Question::Holds(condition) = question else {
                 continue;
             };
-            let parsed = scenario::parse(&format!("{}\nexpect {condition}\n", source.text));
-            let checked = parsed.and_then(|scenario| scenario::check(&scenario).map(drop));
             // The scenario's own errors are reported when it runs.
-            if let Some(problem) = checked
-                .err()
-                .filter(|problem| problem.span.start > source.text.len())
+            if let Err(problem) = parse_checked(&format!("{}\nexpect {condition}\n", source.text))
+                && problem.span.start > source.text.len()
             {
                 return Err(Diagnosis::new(problem.to_string())
                     .at("--observe")
@@ -144,14 +138,11 @@ impl Words {
             Answer::Holds(true) => format!("`{question}` holds"),
             Answer::Holds(false) => format!("`{question}` does not hold"),
             Answer::Features(levels) => {
-                let level = |name: &String| match (
-                    levels.get(name).copied().unwrap_or(0),
-                    name == METADATA_VERSION,
-                ) {
-                    (level @ 1.., true) => {
+                let level = |name: &String| match levels.get(name).copied().unwrap_or(0) {
+                    level @ 1.. if name == METADATA_VERSION => {
                         format!("{name}={}", version_name(MetadataVersion(level)))
                     }
-                    (level, _) => format!("{name}={level}"),
+                    level => format!("{name}={level}"),
                 };
                 join(self.features.iter().map(level), ", ")
             }

@@ -49,7 +49,9 @@ impl<Run: Clone> Tally<Run> {
 
     /// Each list of answers with its number of runs, and the first of them.
     pub(crate) fn answers(&self) -> impl Iterator<Item = (&Vec<Answer>, u64, &Run)> {
-        (self.answers.iter()).map(|(answers, (count, run))| (answers, *count, run))
+        self.answers
+            .iter()
+            .map(|(answers, (count, run))| (answers, *count, run))
     }
 
     /// Each outcome with the first run that had it.
@@ -115,19 +117,14 @@ pub(crate) fn document(outcome: &BootstrapOutcome) -> Value {
 pub(crate) fn flags(options: &Options) -> String {
     let release = options
         .release
-        .map(|release| format!("--kafka {}", crate::builds::argument(release)));
-    let wire = options.wire.map(|wire| {
-        let state = if wire == world::Wire::On { "on" } else { "off" };
-        format!("--wire {state}")
-    });
+        .map_or_default(|release| format!(" --kafka {}", crate::builds::argument(release)));
     let bugs = &options.bug_overrides;
-    let overrides = crate::release_args::override_flags(&bugs.with, &bugs.without);
-    release
-        .into_iter()
-        .chain(overrides)
-        .chain(wire)
-        .flat_map(|flag| [" ".to_owned(), flag])
-        .collect()
+    let wire = match options.wire {
+        None => "",
+        Some(world::Wire::On) => " --wire on",
+        Some(_) => " --wire off",
+    };
+    release + &crate::release_args::override_flags(&bugs.with, &bugs.without) + wire
 }
 
 /// The `kraftsim run --insert` command for these insertions. Each has the line number to insert before, or `None` to append.
@@ -149,17 +146,16 @@ pub(crate) fn insert_argument(insertions: &[(Option<usize>, &[Command])]) -> Str
     let insertions = insertions
         .iter()
         .filter(|(_, commands)| !commands.is_empty());
-    let mut parts = insertions.map(|(line, commands)| {
-        let mut lines = commands.iter().map(|command| {
-            format!(
-                "{}{command}",
-                if command.allows_try() { "try " } else { "" }
-            )
-        });
-        let line = line.map_or_default(|line| format!("{line}:"));
-        format!("{line}{}", lines.join("; "))
-    });
-    parts.join("; ")
+    insertions
+        .map(|(line, commands)| {
+            let mut lines = commands.iter().map(|command| {
+                let prefix = if command.allows_try() { "try " } else { "" };
+                format!("{prefix}{command}")
+            });
+            let line = line.map_or_default(|line| format!("{line}:"));
+            format!("{line}{}", lines.join("; "))
+        })
+        .join("; ")
 }
 
 /// Returns the rule overrides of `releases` (as in `4.4.0+rule=value`) and of `--with` and `--rule`.
@@ -199,8 +195,8 @@ pub(crate) fn revertible_ids(
     let rules = changes.iter().filter(is_independent);
     let bugs = injected
         .iter()
-        .filter(|id| id.parse::<RuleChange>().is_err());
-    let bugs = bugs.filter_map(|id| releases::Rules::known_bug(id).ok());
+        .filter(|id| id.parse::<RuleChange>().is_err())
+        .filter_map(|id| releases::Rules::known_bug(id).ok());
     rules.map(|change| change.id()).chain(bugs).collect()
 }
 
@@ -212,6 +208,19 @@ pub(crate) fn unused_rules(
 ) -> Vec<String> {
     let ids = revertible_ids(changes, injected).into_iter();
     ids.filter(|id| !differs(id)).map(str::to_owned).collect()
+}
+
+/// The [`unused_rules`] of one scenario, whose text is `text`.
+pub(crate) fn unused_in_scenario(
+    text: &str,
+    options: &Options,
+    differs: impl Fn(&'static str) -> bool,
+) -> Vec<String> {
+    unused_rules(
+        scenario_rule_changes(text, options),
+        &options.bug_overrides.with,
+        differs,
+    )
 }
 
 /// The doubts that the `unused` ids raise. `requested` has the rules that the options change. One that has an effect is enough, because
@@ -226,8 +235,13 @@ pub(crate) fn doubts(unused: &[String], requested: &[RuleChange]) -> Vec<Doubt> 
     untested.cloned().map(Doubt::NoEffect).collect()
 }
 
+/// The [`doubts`] about the changes of `options`.
+pub(crate) fn doubts_of(unused: &[String], options: &Options) -> Vec<Doubt> {
+    doubts(unused, &requested_rules(options))
+}
+
 /// The rules that `options` change.
-pub(crate) fn requested_rules(options: &Options) -> Vec<RuleChange> {
+fn requested_rules(options: &Options) -> Vec<RuleChange> {
     changed_rules(options.release, &options.bug_overrides)
 }
 
@@ -250,13 +264,15 @@ pub(crate) fn warn_pedantic_bugs(
     console: &mut Console,
     injected: &[impl AsRef<str>],
 ) -> io::Result<()> {
-    let is_injected = |bug: &&releases::KnownBug| {
-        let mut ids = injected.iter();
-        ids.any(|id| releases::Rules::known_bug(id.as_ref()).is_ok_and(|id| id == bug.id))
-    };
-    let bugs = releases::KNOWN_BUGS.iter().filter(is_injected);
-    bugs.filter(|bug| bug.is_pedantic())
-        .try_for_each(|bug| writeln!(console.err, "warning: {bug}: {NEEDS_PEDANTIC}"))
+    for bug in releases::KNOWN_BUGS.iter().filter(|bug| bug.is_pedantic()) {
+        if injected
+            .iter()
+            .any(|id| releases::Rules::known_bug(id.as_ref()) == Ok(bug.id))
+        {
+            writeln!(console.err, "warning: {bug}: {NEEDS_PEDANTIC}")?;
+        }
+    }
+    Ok(())
 }
 
 /// Warns about rule changes without effect. `subject`, such as "every run is", completes "… the same without it".

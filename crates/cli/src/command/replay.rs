@@ -28,7 +28,7 @@ use super::run::document::{FORMAT_VERSION, Include, document};
 use super::run::insertion::FileLines;
 use super::run::report::{RunReport, with_text};
 use crate::output::reject;
-use crate::output_args::{OutputArgs, OutputFormat};
+use crate::output_args::OutputArgs;
 use crate::release_args::{OverrideArgs, release_parser};
 
 const AFTER_HELP: &str = "\
@@ -85,10 +85,9 @@ pub fn run(args: &ReplayArgs, console: &mut Console) -> Result<Exit, CommandErro
         detail,
         ..Options::default()
     };
-    let overrides = args.overrides.overrides()?;
     let changed = Options {
         release: args.kafka,
-        bug_overrides: overrides,
+        bug_overrides: args.overrides.overrides()?,
         ..original.clone()
     };
     let source = scenarios::find_one(&args.scenario)?;
@@ -164,8 +163,8 @@ fn read_recording(path: &Path) -> Result<RunTrace, Diagnosis> {
             .expected("the output of `kraftsim run --trace --json` for one scenario")
             .found(reason)
     };
-    let bytes = regular::read(path, MAX_RECORDED_RUN_BYTES);
-    let bytes = bytes.map_err(|error| read_error(error.to_string()))?;
+    let bytes = regular::read(path, MAX_RECORDED_RUN_BYTES)
+        .map_err(|error| read_error(error.to_string()))?;
     let header = serde_json::from_slice::<VersionHeader>(&bytes).ok();
     let version = header.and_then(|header| header.version).unwrap_or(1);
     if version > FORMAT_VERSION {
@@ -214,14 +213,14 @@ fn compare(
     let (left, right) = (first.trace.get(common), second.trace.get(common));
     let identical =
         (first.is_old || first.hash == second.hash) && left.is_none() && right.is_none();
-    let added = |first: &[LineMessage], second: &[LineMessage]| -> Vec<LineMessage> {
-        let matches = |left: &LineMessage, right: &LineMessage| {
-            left.line == right.line && is_same_output(&left.message, &right.message)
-        };
-        let added = second
-            .iter()
-            .filter(|problem| !first.iter().any(|old| matches(old, problem)));
-        added.cloned().collect()
+    let added = |first: &[LineMessage], second: &[LineMessage]| {
+        let mut added = second.to_vec();
+        added.retain(|new| {
+            !first
+                .iter()
+                .any(|old| old.line == new.line && is_same_output(&old.message, &new.message))
+        });
+        added
     };
     let comparison = Comparison {
         identical,
@@ -231,12 +230,8 @@ fn compare(
         without_effect: added(&first.warnings, &second.warnings),
         failures: added(&first.failures, &second.failures),
     };
-    match args.output.format() {
-        OutputFormat::Json => files::json::print(console, &comparison)?,
-        OutputFormat::Text => {
-            console.print(&comparison.summary(first, args), args.output.detail())?;
-        }
-    }
+    args.output
+        .print(console, &comparison.summary(first, args), &comparison)?;
     Ok(Exit::failed_if(u64::from(!identical)))
 }
 const EARLIER_RECORDING: &str = "An earlier release made this recording. If it ran in `lan`, it did not model connections: record it again.";
@@ -274,21 +269,20 @@ impl Comparison<'_> {
                 event.map_or("no more events".to_owned(), TraceEvent::with_time),
             )
         });
-        let problems = self
-            .failures
-            .iter()
-            .chain(&self.without_effect)
-            .map(|problem| {
-                let LineMessage { line, message } = problem;
+        let problems = self.failures.iter().chain(&self.without_effect).map(
+            |LineMessage { line, message }| {
                 Block::step(
                     "effect",
                     format!("Only in the replayed run, line {line}: {message}"),
                 )
-            });
+            },
+        );
         let before = &first.trace[common.saturating_sub(EVENTS_SHOWN_BEFORE_DIFFERENCE)..common];
         let before = before.iter().map(|event| Block::text(event.with_time()));
-        let releases = self.release_differences.iter();
-        let releases = releases.map(|pair| Block::step("releases", pair));
+        let releases = self
+            .release_differences
+            .iter()
+            .map(|pair| Block::step("releases", pair));
         let advice = "A difference need not be a failure. `kraftsim run` with the same options judges the replayed run.";
         Summary::new(Tone::Bad, "different", headline)
             .with_all(next)
@@ -302,11 +296,10 @@ impl Comparison<'_> {
 
 /// Lists the distinct pairs of releases for nodes that start on different releases in the two runs.
 fn release_differences(first: &[TraceEvent], second: &[TraceEvent]) -> Vec<String> {
-    let pairs = first
+    let pairs: BTreeSet<_> = first
         .iter()
         .zip(second)
-        .filter(|(left, right)| left.message != right.message);
-    let pairs: BTreeSet<_> = pairs
+        .filter(|(left, right)| left.message != right.message)
         .filter_map(|(left, right)| Some((left.release.as_ref()?, right.release.as_ref()?)))
         .collect();
     let describe = |(left, right)| format!("{left} in the first run, {right} in the second");

@@ -7,7 +7,7 @@ use files::scenarios::ScenarioText;
 use releases::Release;
 use scenario::action::Declaration;
 use scenario::document::{ScenarioLine, Statement};
-use scenario::{Scenario, Spanned};
+use scenario::{Command, Scenario, Spanned};
 use terminal::Diagnosis;
 use world::Wire;
 
@@ -15,6 +15,7 @@ use crate::accept::AcceptArgs;
 use crate::command::run::insertion::{self, FileLines};
 use crate::command::run::parse_wire;
 use crate::release_args::{OverrideArgs, release_or_jars_parser};
+use crate::vary::{VaryArgs, parse_checked};
 
 /// The options that select the run.
 #[derive(Clone, Debug, Args)]
@@ -31,7 +32,7 @@ pub(crate) struct RerunArgs {
     #[command(flatten)]
     overrides: OverrideArgs,
     #[command(flatten)]
-    vary: crate::vary::VaryArgs,
+    vary: VaryArgs,
     #[command(flatten)]
     accept: AcceptArgs,
     /// Turn the wire encoding of messages on or off
@@ -66,10 +67,7 @@ impl RerunArgs {
             || self.insert.is_some()
             || options != Options::default();
         // An invalid text stays as it is, so that its error points to the right line.
-        let valid = scenario::parse(&source.text)
-            .ok()
-            .filter(|scenario| scenario::check::check(scenario).is_ok());
-        if let Some(scenario) = valid.filter(|_| is_changed) {
+        if is_changed && let Ok(scenario) = parse_checked(&source.text) {
             let mut scenario = viewer::with_options(&scenario, &options);
             if let Some(seed) = self.seed {
                 scenario = scenario.with_schedule(seed);
@@ -79,10 +77,10 @@ impl RerunArgs {
             }
             let text = scenario.to_string();
             // Drop the expected output (the lines that start with `|`), which belongs to the unchanged run.
-            let commands = text
+            let text: String = text
                 .split_inclusive('\n')
-                .filter(|line| !line.starts_with('|'));
-            let text: String = commands.collect();
+                .filter(|line| !line.starts_with('|'))
+                .collect();
             lines = lines.after_printing((&scenario, &source.text), &text);
             source.text = text;
         }
@@ -92,9 +90,7 @@ impl RerunArgs {
 
 /// Fails if the scenario is invalid with the inserted commands. The error has the line number in the file.
 fn check_with_insertions(source: &ScenarioText, lines: &FileLines) -> Result<(), Diagnosis> {
-    let checked =
-        scenario::parse(&source.text).and_then(|parsed| scenario::check(&parsed).map(drop));
-    let Err(problem) = checked else {
+    let Err(problem) = parse_checked(&source.text) else {
         return Ok(());
     };
     let problem = problem.without_secrets(&source.text);
@@ -116,6 +112,17 @@ fn check_with_insertions(source: &ScenarioText, lines: &FileLines) -> Result<(),
     ))
 }
 
+fn declaration(line: &ScenarioLine) -> Option<&Declaration> {
+    match line {
+        ScenarioLine::Statement(statement)
+            if let Command::Declaration(declaration) = &statement.command.value =>
+        {
+            Some(declaration)
+        }
+        _ => None,
+    }
+}
+
 /// Replaces the `accept` lines by one with what they and `--accept` accept together.
 fn declare_accepted(scenario: &mut Scenario, option: AcceptedBugs) {
     let names = match Policy::of(scenario).accepting(Some(option)).accepted {
@@ -123,22 +130,12 @@ fn declare_accepted(scenario: &mut Scenario, option: AcceptedBugs) {
         AcceptedBugs::Exactly(names) if !names.is_empty() => Vec::from_iter(names),
         _ => vec!["none".to_owned()],
     };
-    let declares = |line: &ScenarioLine, is_match: fn(&Declaration) -> bool| {
-        matches!(line, ScenarioLine::Statement(statement)
-            if matches!(&statement.command.value, scenario::Command::Declaration(declaration) if is_match(declaration)))
-    };
     let lines = &mut scenario.lines;
-    lines.retain(|line| {
-        !declares(line, |declaration| {
-            matches!(declaration, Declaration::Accept(_))
-        })
-    });
-    let version = lines.iter().position(|line| {
-        declares(line, |declaration| {
-            matches!(declaration, Declaration::Version(_))
-        })
-    });
+    lines.retain(|line| !matches!(declaration(line), Some(Declaration::Accept(_))));
+    let version = lines
+        .iter()
+        .position(|line| matches!(declaration(line), Some(Declaration::Version(_))));
     let accept = Declaration::Accept(names.into_iter().map(Spanned::unspanned).collect());
-    let line = ScenarioLine::Statement(Statement::new(scenario::Command::Declaration(accept)));
+    let line = ScenarioLine::Statement(Statement::new(Command::Declaration(accept)));
     lines.insert(version.map_or(0, |at| at + 1), line);
 }

@@ -73,9 +73,10 @@ pub(crate) fn run_sources(
     if let Some(seeds) = args.seeds {
         let template = "{bar:30} {pos}/{len} seeds, {per_sec}, {eta} left";
         let progress = progress_bar(seeds.count() * reports.len() as u64, template);
-        seeds::run_all(&mut reports, seeds, &args.jobs.start()?, &|| {
-            progress.inc(1);
-        });
+        let jobs = args.jobs.start()?;
+        for report in &mut reports {
+            seeds::run_all(report, seeds, &jobs, &progress);
+        }
     }
     let has_summary = args.report.is_some() || args.output.needs_summary();
     let injected = &options.bug_overrides.with;
@@ -104,11 +105,10 @@ pub(crate) fn run_sources(
         bless(&mut reports, console)?;
     }
     // Write errors are returned only after the results have been printed.
-    let keep_result =
-        (args.keep.as_deref()).map_or(Ok(()), |dir| save_kept(&reports, dir, console));
+    let keep_result = save_kept(&reports, args.keep.as_deref(), console);
     let mut batch = batch_of(&reports);
     batch.is_incomplete |= is_interrupted;
-    let doubts = outcomes::doubts(&unused_rules, &outcomes::requested_rules(&options));
+    let doubts = outcomes::doubts_of(&unused_rules, &options);
     let unread = (unreadable_count > 0).then_some(Doubt::Unchecked);
     batch.doubts.extend(doubts.into_iter().chain(unread));
     if args.deny_warnings && !unused_rules.is_empty() {
@@ -122,8 +122,11 @@ pub(crate) fn run_sources(
         unused_rules: &unused_rules,
         batch: &batch,
     };
-    let summary = has_summary.then(|| with_progress("explaining the result", || answer.summary()));
-    let summary = summary.unwrap_or_else(|| Summary::section(""));
+    let summary = if has_summary {
+        with_progress("explaining the result", || answer.summary())
+    } else {
+        Summary::section("")
+    };
     let save_result = save_html(args, &options, (&answer, &summary), console);
     let exit = render::print(args, &answer, &summary, console)?;
     keep_result?;
@@ -193,12 +196,17 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
             other => other,
         },
         is_timed: args.vary.is_table() && args.seeds.is_none(),
-        questions: args.observe.questions(),
+        questions: args.observe.questions.clone(),
         ..args.overrides.options(args.kafka)?
     })
 }
 
-fn save_kept(reports: &[RunReport], dir: &Path, console: &mut Console) -> Result<(), CommandError> {
+fn save_kept(
+    reports: &[RunReport],
+    dir: Option<&Path>,
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    let Some(dir) = dir else { return Ok(()) };
     keep::save_directories(reports, dir)?;
     let is_private = |report| keep::access(report) == Access::OwnerOnly;
     if reports.iter().any(is_private) {
@@ -222,11 +230,14 @@ fn save_html(
             0 => "a scenario cannot be read",
             _ => "the command was interrupted",
         };
-        let earlier = crate::report_file::exists(file).then_some("; the earlier report remains");
+        let earlier = if crate::report_file::exists(file) {
+            "; the earlier report remains"
+        } else {
+            ""
+        };
         writeln!(
             console.err,
-            "--report is not written, because {reason}{}",
-            earlier.unwrap_or_default()
+            "--report is not written, because {reason}{earlier}"
         )?;
         return Ok(());
     }

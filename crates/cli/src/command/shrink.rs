@@ -99,15 +99,21 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
     let jar_releases: &[Release] = &[&args.jars.bound, rerun.jars().as_slice()].concat();
     let builds = Builds::new(jar_releases.iter().copied());
     if args.scenario.is_dir() && args.write.is_none() && jar_releases.is_empty() {
-        let search = (&args.jobs.start()?, args.effort.effort);
-        return folder::shrink_folder(&args.scenario, rerun, search, args.output.format(), console);
+        return folder::shrink_folder(
+            &args.scenario,
+            rerun,
+            &args.jobs.start()?,
+            args.effort.effort,
+            &args.output,
+            console,
+        );
     }
     check_output_file(args.write.as_deref(), "--write")?;
     let (source, lines) = &rerun.apply(scenarios::find_one(&args.scenario)?)?;
     let jobs = args.jobs.start()?;
-    let shrunk = shrink((source, lines), jar_releases, &jobs, args.effort.effort);
+    let shrunk = catch_interrupt(|| shrink(source, lines, jar_releases, &jobs, args.effort.effort));
     builds.check()?;
-    let shrunk = match shrunk {
+    let shrunk = match shrunk.unwrap_or(Ok(None)) {
         Ok(None) if jobs.interrupted() => return Ok(Exit::Interrupted),
         Ok(None) => {
             let report = || report_nothing_to_shrink(args, source, jar_releases, console);
@@ -195,12 +201,12 @@ fn report_nothing_to_shrink(
     jar_releases: &[Release],
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let report = run::run_scenario(
+    let mut report = run::run_scenario(
         with_text(source, &source.text),
         jar_releases,
         &Options::default(),
-    );
-    let mut report = report.map_err(reparse_error)?;
+    )
+    .map_err(reparse_error)?;
     // As in a search, the transcript does not count.
     report.outcome.ignore_transcript();
     let judgement = report.outcome.judgement;

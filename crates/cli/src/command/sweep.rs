@@ -22,8 +22,9 @@ pub use self::args::{SweepArgs, SweepKind};
 use self::results::{Group, Results};
 use self::runs::{reports, search, without_title_and_output};
 use super::outcomes;
+use super::run::html::HtmlOptions;
+use super::run::render::{print_search_warnings, print_warnings};
 use super::run::report::reproducer;
-use super::run::{self, html};
 use crate::builds::Builds;
 use crate::output::reject;
 use crate::verdict::CommandOutcome;
@@ -39,34 +40,15 @@ pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError
     args.vary.check_release(args.kafka)?;
     args.observe.check(&source)?;
     let (jobs, mut options) = (args.jobs.start()?, args.overrides.options(args.kafka)?);
-    options.questions = args.observe.questions();
+    options.questions.clone_from(&args.observe.questions);
     let builds = Builds::new(args.jars.bound.iter().copied().chain(args.kafka));
     let setting = (&options, &jobs, &builds);
     if args.vary.is_table() {
         return varied::run(args, setting, &source, console);
     }
-    let secrets = Secrets::shown_if(args.show_secrets);
-    let answer = |mut results: Results<'_>, unused: Vec<String>, console: &mut Console| {
-        let (source, warnings) = (results.source, &results.sweep.warnings);
-        run::render::print_warnings(console, source, warnings)?;
-        run::render::print_search_warnings(
-            console,
-            (source, results.scenario),
-            warnings,
-            &results.warnings,
-        )?;
-        builds.print_notes(console)?;
-        let requested = outcomes::requested_rules(&options);
-        results
-            .batch
-            .doubts
-            .extend(outcomes::doubts(&unused, &requested));
-        outcomes::warn_unused_rules(console, &unused, "every run is")?;
-        output_results(args, (secrets, &builds), &results, &unused, console)
-    };
     let variant = args.vary.only(&source)?;
-    match search(args, setting, &variant, |results, unused| {
-        answer(results, unused, console)
+    match search(args, setting, &variant, |results| {
+        output_results(args, &builds, results, console)
     })? {
         None => Ok(Exit::Interrupted),
         Some(Ok(exit)) => exit,
@@ -76,12 +58,24 @@ pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError
 
 fn output_results(
     args: &SweepArgs,
-    (secrets, builds): (Secrets, &Builds),
-    results: &Results<'_>,
-    unused_rules: &[String],
+    builds: &Builds,
+    mut results: Results<'_>,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let (source, sweep) = (results.source, results.sweep);
+    let Results { source, sweep, .. } = results;
+    print_warnings(console, source, &sweep.warnings)?;
+    print_search_warnings(
+        console,
+        (source, results.scenario),
+        &sweep.warnings,
+        &results.warnings,
+    )?;
+    builds.print_notes(console)?;
+    results
+        .batch
+        .doubts
+        .extend(outcomes::doubts_of(&results.unused_rules, sweep.options()));
+    outcomes::warn_unused_rules(console, &results.unused_rules, "every run is")?;
     // Write errors are returned only after the results have been printed.
     let write_result = args.write.as_ref().map_or(Ok(()), |dir| {
         write_failing_scenarios(dir, source, sweep, &results.groups, console)
@@ -89,24 +83,25 @@ fn output_results(
     if args.write.is_some() && results.batch.failed_count() > 0 {
         builds.print_rerun_hint(console)?;
     }
-    let summary = render::summary(results, unused_rules);
+    let summary = render::summary(&results);
     let save_result = args.report.as_ref().map_or(Ok(()), |file| {
-        let reports = reports(results)?;
-        let html_options = html::HtmlOptions {
+        let html_options = HtmlOptions {
             command_line: Some(&console.typed),
-            secrets,
-            ..html::HtmlOptions::answering(&summary)
+            secrets: Secrets::shown_if(args.show_secrets),
+            ..HtmlOptions::answering(&summary)
         };
         html_options
-            .save(file, &reports)
+            .save(file, &reports(args, &results)?)
             .map(|access| access.warn(file, console))
     });
     let verdict =
         CommandOutcome::new("sweep", &results.batch, &summary).accepting(&args.accept.accept);
-    let document = || render::document(results, builds.caveats().as_ref(), unused_rules);
+    let document = || render::document(&results, builds.caveats().as_ref());
     let exit = args.output.give(console, &verdict, document)?;
-    if args.output.is_text() {
-        builds.print_limitations(console)?;
+    if args.output.is_text()
+        && let Some(note) = builds.limitations()
+    {
+        console.print_blocks(&[note])?;
     }
     write_result.and(save_result)?;
     Ok(exit)

@@ -18,7 +18,7 @@ use self::row::Runner;
 use super::outcomes;
 use crate::accept::AcceptArgs;
 use crate::jobs_args::JobsArgs;
-use crate::release_args::{OverrideArgs, release_parser};
+use crate::release_args::{release_parser, with_rules};
 use crate::verdict::{CommandOutcome, VerdictArgs};
 
 const AFTER_HELP: &str = "\
@@ -57,11 +57,7 @@ pub struct TestPlanArgs {
 
 /// Runs the command.
 pub fn run(args: &TestPlanArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let overrides = OverrideArgs {
-        rules: args.rules.clone(),
-        ..OverrideArgs::default()
-    };
-    let release = overrides.apply_rules(args.kafka)?;
+    let release = with_rules(args.kafka, &args.rules)?;
     let mut cases = cases::all(release)?;
     cases.retain(|case| args.only.is_empty() || args.only.contains(&case.part));
     let runner = Runner {
@@ -71,13 +67,15 @@ pub fn run(args: &TestPlanArgs, console: &mut Console) -> Result<Exit, CommandEr
     if let Some(dir) = &args.write {
         NewFolder::for_option(dir, "--write", |folder| {
             let write = |case: &Case| folder.file(&case.file_name(), case.text.as_bytes());
-            let result = cases.iter().try_for_each(write);
-            result.map_err(|error| error.to_diagnosis("--write"))
+            cases
+                .iter()
+                .try_for_each(write)
+                .map_err(|error| error.to_diagnosis("--write"))
         })?;
     }
     let progress = progress_bar(cases.len() as u64, "{bar:30} {pos}/{len} tests");
-    let rows = progress.wrap_iter(cases.iter());
-    let rows: Vec<_> = rows
+    let rows: Vec<_> = progress
+        .wrap_iter(cases.iter())
         .map(|case| runner.run(case, &Options::default()))
         .collect();
     let mut batch = Batch::default();

@@ -104,8 +104,11 @@ pub(super) fn rehearse(command: Command) -> Command {
 /// Puts the options under their headings, with summaries for `-h` and the full descriptions for `--help`.
 fn arrange(command: Command, sections: &[Section]) -> Command {
     // clap's built-in help flag would get a heading of its own, which costs three lines of the screen.
-    let help = Arg::new("help").short('h').long("help");
-    let help = help.action(ArgAction::Help).help("Print help");
+    let help = Arg::new("help")
+        .short('h')
+        .long("help")
+        .action(ArgAction::Help)
+        .help("Print help");
     let mut command = command.disable_help_flag(true).arg(help);
     for section in sections {
         let main = section.main.iter().map(|(name, text)| (*name, Some(*text)));

@@ -9,7 +9,7 @@ use itertools::join;
 use protocol::message::Errors;
 use records::NodeId;
 use scenario::action::{ClientAction, NodeSelector};
-use scenario::condition::{Clause, Fact};
+use scenario::condition::Fact;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, Statement, duration};
@@ -48,8 +48,12 @@ struct Remedy {
 impl FailedLine<'_> {
     /// The cause, the remedy, and the state of the cluster. Empty if nothing is known.
     pub(crate) fn steps(&self) -> Vec<Block> {
-        let mut statements = self.scenario.statements().enumerate();
-        let Some((index, statement)) = statements.find(|(_, line)| self.is_failed(line)) else {
+        let Some((index, statement)) = self
+            .scenario
+            .statements()
+            .enumerate()
+            .find(|(_, line)| self.is_failed(line))
+        else {
             return Vec::new();
         };
         let (condition, limit) = match &statement.command.value {
@@ -60,9 +64,10 @@ impl FailedLine<'_> {
         let state = self.state_after(index);
         let wait = Command::from(Timing::RunUntil(condition.clone(), limit + PATIENCE, None));
         let trial = self.trial(index, &[], &wait);
-        let is_bound =
-            |clause: &Clause| matches!(clause.fact, Fact::Outage(_) | Fact::Elections(_));
-        let is_bound = condition.clauses.iter().any(is_bound);
+        let is_bound = condition
+            .clauses
+            .iter()
+            .any(|clause| matches!(clause.fact, Fact::Outage(_) | Fact::Elections(_)));
         let account = match &trial {
             _ if is_bound => self.account(index, &self.outcome.journal, None),
             Trial::Succeeds(_, journal) => self.account(
@@ -183,14 +188,15 @@ impl FailedLine<'_> {
             .iter()
             .filter(|entry| matches!(entry.what, JournalEvent::Active(..)))
             .count();
-        let sessions = (is_about_fencing && activations > 1).then(|| {
-            format!(". Each of its {activations} activations of a controller starts every broker's session again")
-        });
-        (time > Time::ZERO).then(|| {
+        let sessions = if is_about_fencing && activations > 1 {
             format!(
-                "{what} keeps it from holding: without that, it holds after {time}{}",
-                sessions.unwrap_or_default()
+                ". Each of its {activations} activations of a controller starts every broker's session again"
             )
+        } else {
+            String::new()
+        };
+        (time > Time::ZERO).then(|| {
+            format!("{what} keeps it from holding: without that, it holds after {time}{sessions}")
         })
     }
 
@@ -205,21 +211,23 @@ impl FailedLine<'_> {
         let Some(action) = command.client_action() else {
             return Vec::new();
         };
-        let mut ineffective = self.outcome.ineffective.iter();
-        let is_refused =
-            ineffective.any(|line| line.problem.span == *self.span && line.is_definite_refusal());
+        let is_refused = self
+            .outcome
+            .ineffective
+            .iter()
+            .any(|line| line.problem.span == *self.span && line.is_definite_refusal());
         let state = self.state_after(index);
         let remedy = match action {
             ClientAction::UpdateFeature { .. } if is_refused => old_nodes(&state),
-            ClientAction::AddVoter(node) | ClientAction::AddVoterWithDirectory { node, .. } => {
-                match node.value {
-                    NodeSelector::Number(id) if !state.up.contains(&id) => Some(Remedy {
-                        cause: format!("node {id} is not running, so it cannot catch up"),
-                        commands: vec![format!("start {id}"), STABLE.to_owned()],
-                        is_certain: true,
-                    }),
-                    _ => None,
-                }
+            ClientAction::AddVoter(node) | ClientAction::AddVoterWithDirectory { node, .. }
+                if let NodeSelector::Number(id) = node.value
+                    && !state.up.contains(&id) =>
+            {
+                Some(Remedy {
+                    cause: format!("node {id} is not running, so it cannot catch up"),
+                    commands: vec![format!("start {id}"), STABLE.to_owned()],
+                    is_certain: true,
+                })
             }
             _ => None,
         };
@@ -227,10 +235,9 @@ impl FailedLine<'_> {
             Some(remedy) => self.first_that_helps(index, vec![remedy], command),
             // A refusal has its own reason. A line that only needs another moment has no obstacle.
             None if is_refused
-                || matches!(
-                    self.trial(index, &[CONTROL.to_owned()], command),
-                    Trial::Succeeds(..)
-                ) =>
+                || self
+                    .trial(index, &[CONTROL.to_owned()], command)
+                    .is_success() =>
             {
                 None
             }
@@ -276,8 +283,11 @@ impl FailedLine<'_> {
             is_certain: true,
         }));
         let all = state.up.iter().chain(state.down.keys()).copied().collect();
-        let statements = self.scenario.all_statements().into_iter();
-        let earlier = statements.take_while(|statement| !self.is_failed(statement));
+        let earlier = self
+            .scenario
+            .all_statements()
+            .into_iter()
+            .take_while(|statement| !self.is_failed(statement));
         let faults = open_faults(earlier.map(|statement| &statement.command.value), &all);
         remedies.extend(faults.iter().map(|(fault, end)| Remedy {
             cause: format!("`{fault}` is still in effect"),
@@ -306,12 +316,7 @@ impl FailedLine<'_> {
         remedies: Vec<Remedy>,
         goal: &Command,
     ) -> Option<Advice> {
-        let helps = |remedy: &&Remedy| {
-            matches!(
-                self.trial(index, &remedy.commands, goal),
-                Trial::Succeeds(..)
-            )
-        };
+        let helps = |remedy: &&Remedy| self.trial(index, &remedy.commands, goal).is_success();
         if let Some(remedy) = remedies.iter().find(helps) {
             let lines = join(
                 remedy.commands.iter().map(|command| format!("`{command}`")),
@@ -377,8 +382,12 @@ impl FailedLine<'_> {
 /// A feature level needs a release with that level on every node.
 fn old_nodes(state: &ClusterState) -> Option<Remedy> {
     let newest = state.releases.values().max()?;
-    let old = state.up.iter().filter(|id| state.releases[id] < *newest);
-    let old: Vec<NodeId> = old.copied().collect();
+    let old: Vec<NodeId> = state
+        .up
+        .iter()
+        .filter(|id| state.releases[id] < *newest)
+        .copied()
+        .collect();
     (!old.is_empty()).then(|| Remedy {
         cause: format!(
             "Kafka refuses this by design, as long as a release before {newest} runs on {}",

@@ -109,12 +109,7 @@ pub(super) fn account(
             }
         });
     let parts = join(parts, "; ");
-    let limit =
-        deadline.map(|at| format!(" The line gave up after {}.", seconds(at.since(origin))));
-    (!parts.is_empty()).then(|| {
-        format!(
-            "After the last command: {parts}.{}",
-            limit.unwrap_or_default()
-        )
-    })
+    let limit = deadline
+        .map_or_default(|at| format!(" The line gave up after {}.", seconds(at.since(origin))));
+    (!parts.is_empty()).then(|| format!("After the last command: {parts}.{limit}"))
 }

@@ -25,6 +25,12 @@ pub(super) enum Trial {
     Impossible,
 }
 
+impl Trial {
+    pub(super) fn is_success(&self) -> bool {
+        matches!(self, Trial::Succeeds(..))
+    }
+}
+
 impl FailedLine<'_> {
     fn beginning(&self, kept: usize) -> Scenario {
         let statements = self.scenario.statements().take(kept).cloned();

@@ -30,12 +30,10 @@ pub(crate) fn known_bug_steps(name: &str) -> impl Iterator<Item = Block> + use<>
 }
 
 pub(super) fn tried_steps(name: &str, effect: RemedyEffect) -> [Block; 2] {
-    let harm = harm(name).map_or(String::new(), |harm| format!(". {}", harm.sentence));
-    let fix = first_fixed_release(name).map(|release| format!("Upgrade to {release} or later."));
-    let (label, text) = match (workaround(name), fix) {
-        (Some(text), _) => ("workaround", Some(text.to_owned())),
-        (None, Some(fix)) => ("fix", Some(fix)),
-        (None, None) => ("workaround", None),
+    let harm = harm(name).map_or_default(|harm| format!(". {}", harm.sentence));
+    let (label, text) = match (workaround(name), first_fixed_release(name)) {
+        (None, Some(release)) => ("fix", Some(format!("Upgrade to {release} or later."))),
+        (text, _) => ("workaround", text.map(str::to_owned)),
     };
     let text = match (text, effect) {
         (None, _) => "None is known.".to_owned(),

@@ -146,13 +146,13 @@ run until stable
         let arguments = arguments
             .replace(" N", &format!(" {size}"))
             .replace("VALUES", &values);
-        let mut command = Command::new(env::current_exe()?);
-        command
+        let used = Command::new(env::current_exe()?)
             .args(arguments.split(' '))
             .current_dir(&folder)
             .stdout(Stdio::null())
-            .stderr(Stdio::null());
-        let used = command.spawn()?.wait4()?;
+            .stderr(Stdio::null())
+            .spawn()?
+            .wait4()?;
         if !used.status.success() {
             return Err(io::Error::other(format!(
                 "`kraftsim {arguments}` has failed for {}",
@@ -171,12 +171,11 @@ pub(super) fn measure(names: &[String]) -> io::Result<Vec<Growth>> {
         .iter()
         .filter(|dimension| names.is_empty() || names.iter().any(|name| name == dimension.name))
     {
-        let library =
-            (dimension.arguments == RUN).then(|| ("library", "bench --library FILE".to_owned()));
-        for (through, arguments) in [("program", format!("{} --jobs 1", dimension.arguments))]
-            .into_iter()
-            .chain(library)
-        {
+        let mut commands = vec![("program", format!("{} --jobs 1", dimension.arguments))];
+        if dimension.arguments == RUN {
+            commands.push(("library", "bench --library FILE".to_owned()));
+        }
+        for (through, arguments) in commands {
             let size = [dimension.usual, dimension.usual * 10];
             let (usual, large) = (
                 dimension.measure(&arguments, size[0])?,

@@ -1,15 +1,20 @@
 //! The result of an exhaustive search as JSON.
 
 use files::scenarios::ScenarioText;
-use search::exhaust::Bounds;
+use search::exhaust::{Bounds, ExhaustiveSearch};
 use serde_json::{Value, json};
 
 use super::results::{SearchSummary, line_numbers};
 use crate::command::checks;
 use crate::output::{node_numbers, strings, without_empty};
 
-pub(super) fn document(source: &ScenarioText, bounds: Bounds, summary: &SearchSummary) -> Value {
-    let (results, changes) = (&summary.results, &summary.changes);
+pub(super) fn document(
+    source: &ScenarioText,
+    search: &ExhaustiveSearch,
+    summary: &SearchSummary,
+    bounds: Bounds,
+) -> Value {
+    let results = &summary.results;
     let ending = match (&results.counterexample, summary.limit) {
         (Some(_), _) => "violation",
         (None, _) if summary.failed_path_count() > 0 => "expectation-failed",
@@ -36,11 +41,11 @@ pub(super) fn document(source: &ScenarioText, bounds: Bounds, summary: &SearchSu
             "restart_after_us": bounds.restart_after.as_micros(),
             "window_us": bounds.window.as_micros(),
         },
-        "started_nodes": node_numbers(&changes.started_nodes),
-        "moved_lines": changes.moved_lines,
-        "partitioned": changes.partitioned,
-        "from_line": changes.from_line,
-        "unreached_without_fault": changes.unmet_liveness_property,
+        "started_nodes": node_numbers(&search.started),
+        "moved_lines": summary.moved_lines,
+        "partitioned": search.is_partitioned(),
+        "from_line": summary.from_line,
+        "unreached_without_fault": search.unmet_liveness_property(),
         "states": results.states,
         "paths": results.paths,
         "pruned": results.pruned,

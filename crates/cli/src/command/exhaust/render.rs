@@ -5,16 +5,18 @@ use itertools::Itertools as _;
 use scenario::action::{Declaration, MachineAction, MessageFault, NetworkAction, ProcessAction};
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Scenario};
-use search::exhaust::{Bounds, Counterexample};
+use search::exhaust::{Bounds, Counterexample, ExhaustiveSearch};
 use viewer::summary::{Block, Summary};
 
 use super::reproduce::Reproducer;
-use super::results::{Limit, ScenarioChanges, SearchSummary, line_numbers};
+use super::results::{Limit, SearchSummary, line_numbers};
 use crate::command::findings::{Answer, Finding, Findings, Trigger, line_list, lost_responses};
 
 /// `written` is the command that runs the file of `--write`.
-pub(super) fn summary(
-    (search, bounds): (&SearchSummary, Bounds),
+pub(super) fn answer(
+    setup: &ExhaustiveSearch,
+    search: &SearchSummary,
+    bounds: Bounds,
     reproducer: &Reproducer<'_>,
     written: Option<&str>,
 ) -> Summary {
@@ -27,7 +29,7 @@ pub(super) fn summary(
         checks: &results.checks,
         outcomes: &search.rows,
         unused_rules: &search.unused_rules,
-        unmet_liveness: search.changes.unmet_liveness_property,
+        unmet_liveness: setup.unmet_liveness_property(),
     };
     let mut summary = answer.summary(&verdict(search, &findings, bounds), &|_| None);
     if let Some(limit) = search.limit {
@@ -40,7 +42,7 @@ pub(super) fn summary(
         .with(crate::command::observe::section(&search.observed, "path"))
         .with_all(written.map(|command| Block::command("written", command)))
         .with_all(excuses(search, &reproducer.source.text))
-        .with(changes(&search.changes))
+        .with(changes(setup, search))
         .with(Block::details("bounds and counts", details(search, bounds)))
 }
 
@@ -143,24 +145,26 @@ fn verdict(search: &SearchSummary, findings: &Findings, bounds: Bounds) -> Strin
         None => format!("{paths} with {}", fault_bounds(bounds)),
         Some(limit) => format!("{paths}; then the search {limit}"),
     };
-    let bugs = Some(results.batch.results().known_bug).filter(|count| *count > 0);
-    match (&results.counterexample, search.failed_path_count(), bugs) {
-        (Some(example), ..)
-            if !example.deviations.is_empty() && !findings.fails_without_fault() =>
-        {
-            format!(
-                " fails with {}; the search stopped there, after {}",
-                counted(example.deviations.len() as u64, "fault"),
-                counted(results.paths, "path")
-            )
+    if findings.fails_without_fault() {
+        return " fails even without a fault".to_owned();
+    }
+    if let Some(example) = &results.counterexample
+        && !example.deviations.is_empty()
+    {
+        let faults = counted(example.deviations.len() as u64, "fault");
+        return format!(" fails with {faults}; the search stopped there, after {paths}");
+    }
+    match (
+        search.failed_path_count(),
+        results.batch.results().known_bug,
+        limit,
+    ) {
+        (0, 0, None) => format!(": no failure in {scope}"),
+        (0, 0, Some(limit)) => {
+            format!(": the search {limit} after {paths}, with no failure so far")
         }
-        _ if findings.fails_without_fault() => " fails even without a fault".to_owned(),
-        (_, 0, None) => match limit {
-            None => format!(": no failure in {scope}"),
-            Some(limit) => format!(": the search {limit} after {paths}, with no failure so far"),
-        },
-        (_, 0, Some(bugs)) => format!(" hits a known bug in {bugs} of {scope}"),
-        (_, failed, _) => format!(" fails in {failed} of {scope}"),
+        (0, bugs, _) => format!(" hits a known bug in {bugs} of {scope}"),
+        (failed, ..) => format!(" fails in {failed} of {scope}"),
     }
 }
 
@@ -226,8 +230,8 @@ fn excuses(search: &SearchSummary, text: &str) -> impl Iterator<Item = Block> + 
 }
 
 /// How the paths differ from a run of the scenario.
-fn changes(changes: &ScenarioChanges) -> Block {
-    let mut notes = vec![match (changes.from_line, changes.is_line_chosen) {
+fn changes(setup: &ExhaustiveSearch, search: &SearchSummary) -> Block {
+    let mut notes = vec![match (search.from_line, search.is_line_chosen) {
         (None, _) => {
             "The faults begin only after the last line; `--from-line` chooses an earlier one."
                 .to_owned()
@@ -237,24 +241,24 @@ fn changes(changes: &ScenarioChanges) -> Block {
             "The faults begin at line {line}, the last change; `--from-line` chooses another."
         ),
     }];
-    if !changes.started_nodes.is_empty() {
+    if !setup.started.is_empty() {
         notes.push(format!(
             "The search starts {}, which the scenario leaves down.",
-            nodes(&changes.started_nodes)
+            nodes(&setup.started)
         ));
     }
-    if !changes.moved_lines.is_empty() {
+    if !search.moved_lines.is_empty() {
         notes.push(format!(
             "It checks {} at the end of every path.",
-            line_list(&changes.moved_lines)
+            line_list(&search.moved_lines)
         ));
     }
-    if changes.partitioned {
+    if setup.is_partitioned() {
         notes.push(
             "It does not wait for nodes that are paused, or cut off from the leader.".to_owned(),
         );
     }
-    if changes.has_seeded_times {
+    if !setup.environment().is_ideal() {
         notes.push("The times of links, syncs and timers are fixed by the scenario's `seed`; it tries no others.".to_owned());
     }
     Block::note(notes.join(" "))
@@ -262,15 +266,16 @@ fn changes(changes: &ScenarioChanges) -> Block {
 
 fn details(search: &SearchSummary, bounds: Bounds) -> Vec<Block> {
     let results = &search.results;
-    let window = (bounds.window.as_micros() > 0)
-        .then(|| format!(", and for at least {}", bounds.window.format_with_unit()));
+    let window = match bounds.window.as_micros() {
+        0 => String::new(),
+        _ => format!(", and for at least {}", bounds.window.format_with_unit()),
+    };
     let mut steps = vec![
         Block::step(
             "faults",
             format!(
-                "{}, until the cluster has settled{}",
-                fault_bounds(bounds),
-                window.unwrap_or_default()
+                "{}, until the cluster has settled{window}",
+                fault_bounds(bounds)
             ),
         ),
         Block::step(

@@ -5,7 +5,7 @@ use std::path::Path;
 use engine::describe::shell;
 use engine::playback::Options;
 use files::scenarios::{self, ScenarioText};
-use scenario::{Command, LineColumn, Scenario};
+use scenario::{Command, Scenario};
 use search::InputFiles;
 use search::exhaust::{Counterexample, PathScript, SearchResult};
 use terminal::Diagnosis;
@@ -13,7 +13,7 @@ use terminal::Diagnosis;
 use crate::command::outcomes;
 use crate::command::run::report::{reproducer, with_text};
 use crate::command::run::{insertion, run_scenario_without_causes};
-use crate::output::strings;
+use crate::output::{insertion_line, strings};
 
 /// A command, and the line before which it is added; `None` for the end.
 type Insertion = (Option<usize>, Command);
@@ -21,11 +21,13 @@ type Insertion = (Option<usize>, Command);
 /// Leaves out each line number that repeats the previous one, which `--insert` assumes.
 fn by_line(insertions: &[Insertion]) -> Vec<(Option<usize>, &[Command])> {
     let mut previous = None;
-    let parts = insertions.iter().map(|(line, command)| {
-        let is_new = std::mem::replace(&mut previous, *line) != *line;
-        (line.filter(|_| is_new), std::slice::from_ref(command))
-    });
-    parts.collect()
+    insertions
+        .iter()
+        .map(|(line, command)| {
+            let is_new = std::mem::replace(&mut previous, *line) != *line;
+            (line.filter(|_| is_new), std::slice::from_ref(command))
+        })
+        .collect()
 }
 
 pub(super) struct Reproducer<'a> {
@@ -109,18 +111,13 @@ impl Reproducer<'_> {
             let before_expect = |command: &Command| (self.expect_line, command.clone());
             return Some(commands.iter().map(before_expect).collect());
         };
-        let text = &self.source.text;
-        let line_at = |position: Option<usize>| {
-            position.map_or(text.lines().count() + 1, |position| {
-                LineColumn::from_offset(text, position).line
-            })
+        let located = |(offset, command): &(_, Command)| {
+            (
+                Some(insertion_line(&self.source.text, *offset)),
+                command.clone(),
+            )
         };
-        let insertions = script.insertions.as_ref()?.iter();
-        Some(
-            insertions
-                .map(|(position, command)| (Some(line_at(*position)), command.clone()))
-                .collect(),
-        )
+        Some(script.insertions.as_ref()?.iter().map(located).collect())
     }
 
     fn command_for(&self, insertions: Option<&[Insertion]>) -> String {
@@ -135,8 +132,10 @@ impl Reproducer<'_> {
         if let Some(example) = &results.counterexample {
             return self.counterexample_text(example).map(Some);
         }
-        let mut outcomes = results.outcomes.iter();
-        let Some((end, (_, commands))) = outcomes.find(|(end, _)| !end.failed_lines.is_empty())
+        let Some((end, (_, commands))) = results
+            .outcomes
+            .iter()
+            .find(|(end, _)| !end.failed_lines.is_empty())
         else {
             return Ok(None);
         };
@@ -163,8 +162,10 @@ impl Reproducer<'_> {
             format!("{heading}\n{}", script.scenario)
         } else {
             // Omit the final `expect` lines: the counterexample stops at its violation, before they apply.
-            let lines = self.source.text.lines();
-            let prefix: Vec<&str> = lines
+            let prefix: Vec<&str> = self
+                .source
+                .text
+                .lines()
                 .take(self.expect_line.map_or(usize::MAX, |line| line - 1))
                 .collect();
             format!(

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use engine::judge::{Checks, Doubt, Policy};
 use engine::playback::Options;
-use records::NodeId;
-use scenario::{Command, LineColumn, Scenario};
-use search::exhaust::{ExhaustiveSearch, PathEnd, SearchResult};
+use scenario::{Command, Scenario};
+use search::exhaust::{PathEnd, SearchResult};
 use serde::Serialize;
 
 use crate::command::observe::Group;
 use crate::command::outcomes::{self, Row};
+use crate::output::line_at;
 
 /// The limit that stopped a search before all its paths had run.
 #[derive(Clone, Copy, Debug, Serialize)]
@@ -21,51 +21,20 @@ pub(super) enum Limit {
     Signal,
 }
 
-/// How the search differs from a run of the scenario.
-#[derive(Default)]
-pub(super) struct ScenarioChanges {
-    pub(super) started_nodes: Vec<NodeId>,
-    /// The line numbers of the `expect` lines that are checked at the end of every path.
-    pub(super) moved_lines: Vec<usize>,
-    pub(super) partitioned: bool,
-    /// The line at which the faults begin; `None` for the end of the scenario.
-    pub(super) from_line: Option<usize>,
-    pub(super) is_line_chosen: bool,
-    /// Whether the environment draws its times from the seed, which all paths share.
-    pub(super) has_seeded_times: bool,
-    pub(super) unmet_liveness_property: Option<&'static str>,
-}
-
-impl ScenarioChanges {
-    pub(super) fn of(
-        search: &ExhaustiveSearch,
-        text: &str,
-        from_line: Option<usize>,
-        is_line_chosen: bool,
-    ) -> Self {
-        let expectations = search.expectations.iter();
-        ScenarioChanges {
-            started_nodes: search.started.clone(),
-            moved_lines: expectations
-                .map(|expectation| LineColumn::from_offset(text, expectation.span.start).line)
-                .collect(),
-            partitioned: search.is_partitioned(),
-            from_line,
-            is_line_chosen,
-            has_seeded_times: !search.environment().is_ideal(),
-            unmet_liveness_property: search.unmet_liveness_property(),
-        }
-    }
-}
-
 pub(super) fn line_numbers(text: &str, positions: &BTreeSet<usize>) -> Vec<usize> {
-    let line = |position: &usize| LineColumn::from_offset(text, *position).line;
-    positions.iter().map(line).collect()
+    positions
+        .iter()
+        .map(|position| line_at(text, *position))
+        .collect()
 }
 
 #[derive(Default)]
 pub(super) struct SearchSummary {
-    pub(super) changes: ScenarioChanges,
+    /// The line at which the faults begin; `None` for the end of the scenario.
+    pub(super) from_line: Option<usize>,
+    pub(super) is_line_chosen: bool,
+    /// The line numbers of the `expect` lines that are checked at the end of every path.
+    pub(super) moved_lines: Vec<usize>,
     /// One table row for each distinct final state.
     pub(super) rows: Vec<Row>,
     pub(super) observed: Vec<Group>,
@@ -84,10 +53,9 @@ impl SearchSummary {
     pub(super) fn add_doubts(&mut self, scenario: &Scenario, options: &Options) {
         let batch = &mut self.results.batch;
         batch.is_incomplete = self.limit.is_some();
-        let requested = outcomes::requested_rules(options);
         batch
             .doubts
-            .extend(outcomes::doubts(&self.unused_rules, &requested));
+            .extend(outcomes::doubts_of(&self.unused_rules, options));
         let policy = Policy::of(scenario);
         let stops = self
             .own_checks

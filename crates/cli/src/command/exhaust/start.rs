@@ -5,7 +5,7 @@ use files::problems::LocatedProblem;
 use files::scenarios::ScenarioText;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
-use scenario::{Command, LineColumn, Scenario, ScenarioLine, Statement};
+use scenario::{Command, Scenario, ScenarioLine, Statement};
 use search::exhaust::{ExhaustiveSearch, Start, StartError};
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 use viewer::summary::{Block, Summary, Tone, whole};
@@ -13,7 +13,7 @@ use viewer::summary::{Block, Summary, Tone, whole};
 use super::reproduce::Reproducer;
 use crate::command::run::report::with_text;
 use crate::command::run::run_scenario;
-use crate::output::reject;
+use crate::output::{line_at, reject};
 use crate::problems::{ProblemDescription, acceptance_steps};
 
 pub(in crate::command) fn parse_line_number(text: &str) -> Result<usize, String> {
@@ -22,7 +22,7 @@ pub(in crate::command) fn parse_line_number(text: &str) -> Result<usize, String>
 }
 
 fn line_of(source: &ScenarioText, statement: &Statement) -> usize {
-    LineColumn::from_offset(&source.text, statement.command.span.start).line
+    line_at(&source.text, statement.command.span.start)
 }
 
 /// The line number of the statement at which the faults begin; `None` for the end of the scenario.
@@ -78,7 +78,7 @@ pub(in crate::command) fn at_line(
         ),
         _ => ("has no command".to_owned(), next.or(previous)),
     };
-    let example = nearest.map_or(String::new(), |(_, line, _)| format!(", such as {line}"));
+    let example = nearest.map_or_default(|(_, line, _)| format!(", such as {line}"));
     Err(
         Diagnosis::new(format!("--from-line: line {number} {problem}"))
             .at(source.name.clone())

@@ -70,8 +70,10 @@ pub(super) fn all() -> Vec<Command> {
         {
             continue;
         }
-        let rows = paragraph.lines().filter(|line| line.starts_with("| `"));
-        let rows = rows.filter_map(|row| row[2..].strip_suffix(" |")?.split_once(" | "));
+        let rows = paragraph
+            .lines()
+            .filter(|line| line.starts_with("| `"))
+            .filter_map(|row| row[2..].strip_suffix(" |")?.split_once(" | "));
         commands.extend(rows.map(|(syntax, effect)| Command {
             syntax,
             effect: plain(effect),
@@ -140,8 +142,9 @@ pub(super) fn find(query: &str) -> Option<Vec<Command>> {
     } else {
         words.len().max(1)
     };
-    let mut counts = (fewest..=words.len()).rev();
-    counts.find_map(|count| named(&words[..count].join(" ")))
+    (fewest..=words.len())
+        .rev()
+        .find_map(|count| named(&words[..count].join(" ")))
 }
 
 pub(super) fn page(commands: &[Command]) -> Summary {

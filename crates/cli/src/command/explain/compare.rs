@@ -11,7 +11,7 @@ use upgrade::Hazard;
 use viewer::summary::{Block, Summary, Table};
 
 use super::harms;
-use super::parts::{behaviour_step, titled};
+use super::parts::{Topic, behaviour_step, titled};
 use super::terms::{self, Definition};
 use crate::output::{joined, without_empty};
 
@@ -57,9 +57,10 @@ impl Comparison {
     pub(super) fn new(releases: &[Release]) -> Self {
         let rules: Vec<Rules> = releases.iter().map(|release| release.rules()).collect();
         let columns: Vec<Vec<RuleRow>> = rules.iter().map(Rules::rows).collect();
-        let rows =
-            (0..columns[0].len()).map(|at| columns.iter().map(|rows| rows[at]).collect::<Vec<_>>());
-        let rows = rows.filter(|row| differ(row)).collect();
+        let rows = (0..columns[0].len())
+            .map(|at| columns.iter().map(|rows| rows[at]).collect::<Vec<_>>())
+            .filter(|row| differ(row))
+            .collect();
         let per_release =
             |value: &dyn Fn(&Rules) -> String| rules.iter().map(value).collect::<Vec<_>>();
         let versions = per_release(&|rules| {
@@ -79,8 +80,7 @@ impl Comparison {
         });
         let other_diffs = [("metadata.version".to_owned(), versions, None)]
             .into_iter()
-            .chain(bugs);
-        let other_diffs = other_diffs
+            .chain(bugs)
             .filter(|(_, values, _)| differ(values))
             .collect();
         let side_effects = match *releases {
@@ -100,8 +100,8 @@ impl Comparison {
     }
 
     pub(super) fn of_kip_1170() -> Self {
-        let mut embedded_files = simulations::FILES.iter();
-        let text = embedded_files
+        let text = simulations::FILES
+            .iter()
             .find(|(name, _)| *name == "kip-1170/final.toml")
             .map(|(_, content)| String::from_utf8_lossy(content));
         let final_kip = scenario::rule_file::parse_rule_set(&text.unwrap_or_default())
@@ -117,7 +117,11 @@ impl Comparison {
         comparison
     }
 
-    pub(super) fn page(&self, introduction: Option<&str>) -> Summary {
+    pub(super) fn topic(&self, introduction: Option<&str>) -> Topic {
+        Topic::new(self.page(introduction), self.document())
+    }
+
+    fn page(&self, introduction: Option<&str>) -> Summary {
         let names = &self.release_names;
         let mut others: Vec<_> = self.other_diffs.iter().collect();
         others.sort_by_key(|(.., harm)| harm.map(|harm| Reverse(harm.severity)));
@@ -136,7 +140,7 @@ impl Comparison {
         };
         page.extend(self.side_effects.iter().map(Definition::page));
         let rows = others.into_iter().map(|(label, values, harm)| {
-            let harm = harm.map_or(String::new(), |harm| harm.to_string());
+            let harm = harm.map_or_default(|harm| harm.to_string());
             [vec![label.clone()], values.clone(), vec![harm]].concat()
         });
         page.push(Table::new([&[""], &names[..], &["harm"]].concat(), rows));
@@ -149,7 +153,7 @@ impl Comparison {
         }))
     }
 
-    pub(super) fn document(&self) -> Value {
+    fn document(&self) -> Value {
         let rules = self.rows.iter().map(|row| {
             json!({
                 "rule": row[0].full_name(),

@@ -2,16 +2,13 @@
 
 use scenario::condition_table::{CONDITIONS, OLDER_NAMES, standard_name};
 use serde_json::{Value, json};
-use viewer::summary::{Block, Summary};
+use viewer::summary::Block;
 
-use super::parts::{combined, titled};
+use super::parts::{Topic, combined, titled};
 
 pub(super) const OPERATORS_HELP: &str = "\
 `no` negates a condition, and `and` combines two. A COUNT is `7`, `at-least 7` or `at-most 7`. \
 A group of nodes can follow `any of` or `all of`, as in `never fenced any of brokers`.";
-
-/// The `(syntax, meaning)` of each condition that matches a query.
-pub(super) struct Explanation(Vec<(&'static str, &'static str)>);
 
 /// The keywords that begin a condition: the first word of `syntax`, split into its `|`-separated alternatives.
 fn keywords(syntax: &str) -> impl Iterator<Item = &str> {
@@ -19,8 +16,7 @@ fn keywords(syntax: &str) -> impl Iterator<Item = &str> {
 }
 
 fn older_name(syntax: &str) -> Option<&'static str> {
-    let mut pairs = OLDER_NAMES.iter();
-    pairs.find_map(|(old, standard)| {
+    OLDER_NAMES.iter().find_map(|(old, standard)| {
         keywords(syntax)
             .any(|name| name == *standard)
             .then_some(*old)
@@ -31,35 +27,29 @@ pub(super) fn names() -> impl Iterator<Item = &'static str> {
     CONDITIONS.iter().flat_map(|(syntax, _)| keywords(syntax))
 }
 
-pub(super) fn all() -> Explanation {
-    Explanation(CONDITIONS.to_vec())
-}
-
 /// Looks up a condition by name.
-pub(super) fn find(query: &str) -> Option<Explanation> {
+pub(super) fn find(query: &str) -> Option<Topic> {
     let query = standard_name(query).unwrap_or(query);
     let mut rows = CONDITIONS.to_vec();
     rows.retain(|(syntax, _)| keywords(syntax).any(|name| name == query));
-    (!rows.is_empty()).then_some(Explanation(rows))
+    (!rows.is_empty()).then(|| topic(&rows))
 }
 
-impl Explanation {
-    pub(super) fn page(&self) -> Summary {
-        let pages = self.0.iter().map(|(syntax, meaning)| {
-            titled("condition", syntax).with(Block::step("true if", *meaning))
-        });
-        combined(pages).with(Block::note(OPERATORS_HELP))
-    }
-
-    pub(super) fn document(&self) -> Value {
-        let rows = self.0.iter().map(|(syntax, meaning)| {
-            json!({
-                "condition": keywords(syntax).next(),
-                "syntax": syntax,
-                "older_name": older_name(syntax),
-                "summary": meaning,
-            })
-        });
-        json!({ "conditions": rows.collect::<Value>() })
-    }
+/// Each of the `conditions` is its syntax and its meaning.
+pub(super) fn topic(conditions: &[(&str, &str)]) -> Topic {
+    let pages = conditions.iter().map(|(syntax, meaning)| {
+        titled("condition", syntax).with(Block::step("true if", *meaning))
+    });
+    let rows = conditions.iter().map(|(syntax, meaning)| {
+        json!({
+            "condition": keywords(syntax).next(),
+            "syntax": syntax,
+            "older_name": older_name(syntax),
+            "summary": meaning,
+        })
+    });
+    Topic::new(
+        combined(pages).with(Block::note(OPERATORS_HELP)),
+        json!({ "conditions": rows.collect::<Value>() }),
+    )
 }

@@ -4,10 +4,10 @@ use files::symptom::Symptom;
 use protocol::message::Errors;
 use rehearse::diagnose::Cause;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::json;
 use viewer::summary::{Block, Summary, Table};
 
-use super::parts::{combined, titled};
+use super::parts::{Topic, combined, titled};
 use super::refusals::{self, Refusal};
 use crate::problems::sentence;
 
@@ -94,10 +94,11 @@ pub(super) fn overview() -> [Block; 3] {
 }
 
 pub(super) fn all() -> Explanation {
-    let specific = refusals::all().filter(|refusal| !refusal.is_general());
     Explanation {
         cause: None,
-        errors: general_entries().chain(specific.map(Entry::from)).collect(),
+        errors: general_entries()
+            .chain(refusals::specific().map(Entry::from))
+            .collect(),
         reasons: Vec::new(),
         has_unknown_message: false,
     }
@@ -111,8 +112,11 @@ pub(super) fn find(text: &str) -> Option<Explanation> {
         let mut messages = symptom.names.iter().filter(|name| name.contains(' '));
         symptom.name_in(text).is_some() && messages.any(|message| text.contains(message))
     };
-    let logged = Symptom::all().iter().filter(is_logged).map(Entry::from);
-    let mut errors: Vec<Entry> = logged.collect();
+    let mut errors: Vec<Entry> = Symptom::all()
+        .iter()
+        .filter(is_logged)
+        .map(Entry::from)
+        .collect();
     let named: Vec<Entry> = general_entries()
         .filter(|entry| entry.is_named_in(text))
         .collect();
@@ -125,8 +129,8 @@ pub(super) fn find(text: &str) -> Option<Explanation> {
     if is_general {
         errors = named;
         let has_code = |code: i16| errors.iter().any(|entry| entry.code == Some(code));
-        let specific = refusals::all().filter(|refusal| !refusal.is_general());
-        let specific = specific.filter(|refusal| refusal.code.is_some_and(|code| has_code(code.0)));
+        let specific = refusals::specific()
+            .filter(|refusal| refusal.code.is_some_and(|code| has_code(code.0)));
         reasons.extend(specific.map(Entry::from));
     }
     let cause = Cause::all().find(|cause| cause.name() == text);
@@ -155,8 +159,12 @@ impl Entry {
     fn page(&self) -> Summary {
         let code = self.code.map(Errors);
         let label = code.map_or("meaning", Errors::name);
-        let names = [&self.error].into_iter().chain(&self.aliases).copied();
-        let names: Vec<&str> = names.filter(|name| *name != label).collect();
+        let names: Vec<&str> = [&self.error]
+            .into_iter()
+            .chain(&self.aliases)
+            .copied()
+            .filter(|name| *name != label)
+            .collect();
         let causes = self.causes.join(", ");
         let diagnose = "To find the cause, run `kraftsim collect` on each node, and give the archives to `kraftsim diagnose`.";
         let steps = [
@@ -167,10 +175,7 @@ impl Entry {
                     .unwrap_or(""),
             ),
             ("causes", &causes),
-            (
-                "code",
-                &code.map_or(String::new(), |code| code.0.to_string()),
-            ),
+            ("code", &code.map_or_default(|code| code.0.to_string())),
             ("known by", &names.join("; ")),
         ];
         let steps = steps.into_iter().filter(|(_, text)| !text.is_empty());
@@ -180,7 +185,7 @@ impl Entry {
 }
 
 impl Explanation {
-    pub(super) fn page(&self) -> Summary {
+    pub(super) fn topic(&self) -> Topic {
         let errors = self.errors.iter().map(Entry::page);
         let mut page = match self.cause {
             Some(cause) => titled(cause.name(), cause.description()).with_all(errors),
@@ -190,15 +195,16 @@ impl Explanation {
             let text = "kraftsim knows only the error code or the exception of this line. Its message can mean something else.";
             page.blocks.insert(0, Block::warning(text));
         }
-        let reasons = self.reasons.iter();
-        let reasons = reasons.map(|entry| [entry.meaning, entry.advice.unwrap_or("")]);
-        page.with(Table::new(["possible reason", "to do"], reasons))
-    }
-
-    pub(super) fn document(&self) -> Value {
+        let reasons = self
+            .reasons
+            .iter()
+            .map(|entry| [entry.meaning, entry.advice.unwrap_or("")]);
         let describe =
             |cause: Cause| json!({ "name": cause.name(), "meaning": cause.description() });
-        json!({ "cause": self.cause.map(describe), "errors": self.errors, "reasons": self.reasons })
+        Topic::new(
+            page.with(Table::new(["possible reason", "to do"], reasons)),
+            json!({ "cause": self.cause.map(describe), "errors": self.errors, "reasons": self.reasons }),
+        )
     }
 }
 
@@ -222,11 +228,9 @@ mod tests {
                 "voter-sets-differ",
             ),
         ] {
-            let topic = super::super::find(Some(&format!("2026-03-01 10:00:00 ERROR {line}")));
-            let Ok(super::super::Topic::Errors(explanation)) = topic else {
-                panic!("{line}");
-            };
-            assert!(explanation.errors[0].causes.contains(&cause), "{line}");
+            let topic = super::super::find(&format!("2026-03-01 10:00:00 ERROR {line}")).unwrap();
+            let causes = topic.document["errors"][0]["causes"].as_array().unwrap();
+            assert!(causes.contains(&cause.into()), "{line}");
         }
     }
 

@@ -16,16 +16,9 @@ pub(super) fn document(harm: Option<Harm>) -> Value {
 
 /// The value of the key `harms` of a document that lists known bugs.
 pub(super) fn by_name(names: impl Iterator<Item = &'static str>) -> BTreeMap<&'static str, Value> {
-    let known = names.filter(|name| releases::harm(name).is_some());
-    known
-        .map(|name| (name, document(releases::harm(name))))
+    names
+        .filter_map(|name| Some((name, document(Some(releases::harm(name)?)))))
         .collect()
-}
-
-/// The known bugs that `--with` and `--without` do not take.
-pub(super) fn finding_names() -> impl Iterator<Item = &'static str> {
-    let findings = invariants::known_failures::findings().map(|(name, _)| name);
-    findings.chain(invariants::bugs_of_real_nodes())
 }
 
 /// The harm and the workaround of a known bug or a side effect.
@@ -33,7 +26,8 @@ pub(super) fn steps(name: &str) -> impl Iterator<Item = Block> + use<> {
     let harm = releases::harm(name);
     let is_known = harm.is_some() || Hazard::named(name).is_some();
     let remedy = known_bug_steps(name).skip(1).filter(move |_| is_known);
-    let harm = harm.map(|harm| format!("{} Severity: {}.", harm.sentence, harm.severity));
-    let harm = harm.map(|text| Block::step("harm", text));
+    let harm = harm
+        .map(|harm| format!("{} Severity: {}.", harm.sentence, harm.severity))
+        .map(|text| Block::step("harm", text));
     harm.into_iter().chain(remedy)
 }

@@ -1,13 +1,14 @@
 //! The kinds of names that `explain` knows, and the names of each.
 
+use invariants::known_failures::findings;
 use invariants::{Invariants, Skip};
 use releases::{KNOWN_BUGS, Release, RuleRow};
 use scenario::condition_table::CONDITIONS;
+use serde_json::{Value, json};
 use viewer::summary::{Block, Summary, Table};
 
-use super::pages::harm_table;
-use super::parts::{reference_rules, titled};
-use super::{commands, conditions, errors, harms, terms, tickets};
+use super::parts::{Topic, rule_rows, titled};
+use super::{commands, conditions, errors, harms, pages, terms, tickets};
 use crate::output::strings;
 
 const MAX_SUGGESTIONS: usize = 3;
@@ -39,9 +40,9 @@ const KINDS: [(Kind, [&str; 3]); 8] = [
     (Kind::Terms, ["terms", "procedures, assumptions and side effects", "min-isr-overridden"]),
 ];
 
-pub(super) fn page() -> Summary {
+pub(super) fn overview() -> Topic {
     let lists = KINDS.map(|(kind, _)| kind.page());
-    Summary::section(
+    let page = Summary::section(
         "`kraftsim explain NAME` explains a name, and `kraftsim explain KIND` lists them",
     )
     .with(Table::new(
@@ -51,7 +52,22 @@ pub(super) fn page() -> Summary {
     .with(Block::text(
         "`activation` and `KIP-1170` explain which bootstrap records a controller writes.",
     ))
-    .with(Block::details("all names", lists))
+    .with(Block::details("all names", lists));
+    Topic::new(page, all_names())
+}
+
+fn all_names() -> Value {
+    json!({
+        "releases": Release::ALL.map(Release::name)[..],
+        "rules": Kind::Rules.names(),
+        "known_bugs": strings(KNOWN_BUGS.iter().map(|bug| bug.id)),
+        "harms": harms::by_name(bug_names()),
+        "invariants": Kind::Invariants.names(),
+        "errors": Kind::Errors.names(),
+        "commands": Kind::Commands.names(),
+        "conditions": Kind::Conditions.names(),
+        "terms": Kind::Terms.names(),
+    })
 }
 
 impl Kind {
@@ -71,22 +87,33 @@ impl Kind {
             Kind::Conditions => strings(conditions::names()),
             Kind::Invariants => strings(Invariants::catalogue().iter().map(|(id, ..)| id)),
             Kind::Releases => strings(Release::ALL),
-            Kind::Rules => strings(reference_rules().rows().iter().map(RuleRow::full_name)),
+            Kind::Rules => strings(rule_rows().iter().map(RuleRow::full_name)),
             Kind::Terms => strings(terms::names()),
         }
     }
 
-    pub(super) fn page(self) -> Summary {
+    pub(super) fn topic(self) -> Topic {
+        let document = match self {
+            Kind::Invariants => pages::invariants(&Invariants::catalogue()).document,
+            Kind::Conditions => conditions::topic(CONDITIONS).document,
+            Kind::Errors => errors::all().topic().document,
+            Kind::Commands => json!({ "commands": commands::all() }),
+            _ => all_names(),
+        };
+        Topic::new(self.page(), document)
+    }
+
+    fn page(self) -> Summary {
         let row = KINDS.iter().find(|(kind, _)| *kind == self);
         let (_, [name, meaning, example]) = row.expect("each kind has a row");
         let page = titled(
             name,
             format!("{meaning}. For one, try `kraftsim explain {example}`."),
         );
-        let rules = reference_rules().rows();
+        let rules = rule_rows();
         let invariants = Invariants::catalogue();
         match self {
-            Kind::Bugs => page.with(harm_table(bug_names())),
+            Kind::Bugs => page.with(pages::harm_table(bug_names())),
             Kind::Errors => page.with_all(errors::overview()),
             Kind::Releases => page.with(Block::text(self.names().join(", "))),
             Kind::Commands => page.with(commands::overview()),
@@ -116,13 +143,14 @@ fn bug_names() -> impl Iterator<Item = &'static str> {
     KNOWN_BUGS
         .iter()
         .map(|bug| bug.id)
-        .chain(harms::finding_names())
+        .chain(findings().map(|(name, _)| name))
+        .chain(invariants::bugs_of_real_nodes())
 }
 
 /// The names that `query` may be a typo or a part of, the nearest first.
 pub(super) fn nearest_names(query: &str) -> Vec<String> {
     let mut names: Vec<String> = KINDS.iter().flat_map(|(kind, _)| kind.names()).collect();
-    names.extend(strings(reference_rules().rows().iter().map(|row| row.name)));
+    names.extend(strings(rule_rows().iter().map(|row| row.name)));
     names.extend(strings(kinds()));
     names.extend(strings(["activation", "KIP-1170"]));
     names.extend(strings(Skip::ALL.iter().map(|skip| skip.name())));

@@ -7,6 +7,8 @@ use records::feature::MetadataVersion;
 use releases::known_bugs::PATCHES;
 use releases::{KNOWN_BUGS, Release, RuleRow, RuleSet, Rules, history};
 
+use crate::output::release_names;
+
 const INTRODUCTION: &str = "\
 # Differences between releases
 
@@ -39,8 +41,9 @@ fn write_page(page: &mut String) -> fmt::Result {
         let rules = rules_without_bugs(release_line);
         let features = rules.features;
         let name = |version| version_name(&rules, version);
-        let releases = Release::ALL.into_iter();
-        let releases = releases.filter(|release| release.rule_set() == release_line);
+        let releases = Release::ALL
+            .into_iter()
+            .filter(|release| release.rule_set() == release_line);
         writeln!(
             page,
             "| {release_line} | {} | {} | {} | {} |",
@@ -109,32 +112,27 @@ fn write_rule(page: &mut String, row: &RuleRow, active_behaviours: &[&str]) -> f
         page,
         "| behaviour | lines and bugs | description |\n|---|---|---|"
     )?;
+    let bugs = || KNOWN_BUGS.iter().filter(|bug| bug.field == row.full_name());
     for behaviour in row.behaviours {
-        let release_lines: Vec<&str> = RuleSet::ALL
+        let release_lines = RuleSet::ALL
             .iter()
             .zip(active_behaviours)
             .filter(|(_, name)| **name == behaviour.name)
-            .map(|(release_line, _)| release_line.name())
-            .collect();
-        let bugs = KNOWN_BUGS.iter().filter(|bug| bug.field == row.full_name());
-        let bug_ids: Vec<&str> = bugs
-            .filter(|bug| behaviour_set_by(bug.id, row) == behaviour.name)
+            .map(|(release_line, _)| release_line.name());
+        let bug_ids = bugs()
             .map(|bug| bug.id)
-            .collect();
-        let lines_and_bugs = [release_lines, bug_ids].concat().join(", ");
+            .filter(|id| behaviour_set_by(id, row) == behaviour.name);
+        let lines_and_bugs = join(release_lines.chain(bug_ids), ", ");
         let (name, description) = (behaviour.name, behaviour.description);
         writeln!(page, "| {name} | {lines_and_bugs} | {description} |")?;
     }
-    for bug in KNOWN_BUGS.iter().filter(|bug| bug.field == row.full_name()) {
-        if !bug.affects.is_empty() {
-            let releases: Vec<&str> = bug.affects.iter().map(|release| release.name()).collect();
-            let (id, releases) = (bug.id, releases.join(", "));
-            writeln!(
-                page,
-                "\nReleases with {id}: {releases}. It has {}",
-                bug.harm
-            )?;
-        }
+    for bug in bugs().filter(|bug| !bug.affects.is_empty()) {
+        let releases = release_names(bug.affects).join(", ");
+        writeln!(
+            page,
+            "\nReleases with {}: {releases}. It has {}",
+            bug.id, bug.harm
+        )?;
     }
     for (index, entry) in history::of_rule(&row.full_name()).iter().enumerate() {
         writeln!(page, "{}* {entry}", if index == 0 { "\n" } else { "" })?;

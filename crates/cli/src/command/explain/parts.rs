@@ -1,10 +1,20 @@
 //! What the pages and the documents of several kinds of name share.
 
-use releases::{Behaviour, Release, Rules};
+use releases::{Behaviour, Release, RuleRow};
+use serde_json::Value;
 use viewer::summary::{Block, Summary, Tone};
 
-/// The id, description and source of an invariant.
-pub(super) type InvariantEntry = (&'static str, &'static str, &'static str);
+/// What is said about a name, as text and as JSON.
+pub(super) struct Topic {
+    pub(super) page: Summary,
+    pub(super) document: Value,
+}
+
+impl Topic {
+    pub(super) fn new(page: Summary, document: Value) -> Self {
+        Topic { page, document }
+    }
+}
 
 /// A page that begins with a name and its plain sentence.
 pub(super) fn titled(name: &str, text: impl AsRef<str>) -> Summary {
@@ -26,6 +36,6 @@ pub(super) fn behaviour_step(behaviour: &Behaviour, releases: &str) -> Block {
 }
 
 /// The rules of an arbitrary release, for listing rule names and descriptions, which are the same in all releases.
-pub(super) fn reference_rules() -> Rules {
-    Release::V4_4_0.rules()
+pub(super) fn rule_rows() -> Vec<RuleRow> {
+    Release::V4_4_0.rules().rows()
 }

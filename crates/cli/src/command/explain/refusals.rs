@@ -27,6 +27,11 @@ pub(super) fn all() -> impl Iterator<Item = Refusal> {
     })
 }
 
+/// The refusals that have messages of their own.
+pub(super) fn specific() -> impl Iterator<Item = Refusal> {
+    all().filter(|refusal| !refusal.is_general())
+}
+
 /// The first refusal of which `text` contains a message. A general message often introduces a specific one, so its row comes later.
 pub(super) fn with_message(text: &str) -> Option<Refusal> {
     let text = text.to_lowercase();

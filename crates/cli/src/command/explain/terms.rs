@@ -55,8 +55,9 @@ pub(super) fn meanings() -> impl Iterator<Item = [&'static str; 2]> {
 }
 
 fn listed() -> impl Iterator<Item = (Kind, &'static str, &'static str)> {
-    let procedures = ProcedureKind::DESCRIPTIONS.iter();
-    let procedures = procedures.map(|(kind, text)| (Kind::Procedure, kind.name(), *text));
+    let procedures = ProcedureKind::DESCRIPTIONS
+        .iter()
+        .map(|(kind, text)| (Kind::Procedure, kind.name(), *text));
     let Hazard {
         name, precondition, ..
     } = Hazard::MIN_ISR_OVERRIDDEN;

@@ -1,17 +1,18 @@
 //! Looks up the Kafka JIRA tickets that kraftsim cites but does not model as switchable bugs.
 
 use releases::history::{self, HistoryEntry, Purpose};
-use serde::Serialize;
+use serde_json::json;
+use viewer::summary::Block;
+
+use super::parts::{Topic, titled};
 
 const RELEASES_PAGE: &str = "docs/generated/releases.md";
 
-#[derive(Serialize)]
 pub(super) struct Ticket {
-    #[serde(rename = "ticket")]
     pub(super) id: &'static str,
-    pub(super) summary: &'static str,
+    summary: &'static str,
     /// Where to read more: the id of a known bug, or a path in the repository.
-    pub(super) see: &'static str,
+    see: &'static str,
 }
 
 pub(super) fn all() -> impl Iterator<Item = Ticket> {
@@ -44,10 +45,17 @@ fn cited_by(entry: &'static HistoryEntry) -> impl Iterator<Item = Ticket> {
 }
 
 /// Accepts `KAFKA-21426` in any case, and `21426`.
-pub(super) fn find(name: &str) -> Option<Ticket> {
-    all()
-        .chain(history::entries().flat_map(cited_by))
-        .find(|ticket| {
-            ticket.id.eq_ignore_ascii_case(name) || ticket.id.strip_prefix("KAFKA-") == Some(name)
-        })
+pub(super) fn find(name: &str) -> Option<Topic> {
+    let Ticket { id, summary, see } =
+        all()
+            .chain(history::entries().flat_map(cited_by))
+            .find(|ticket| {
+                ticket.id.eq_ignore_ascii_case(name)
+                    || ticket.id.strip_prefix("KAFKA-") == Some(name)
+            })?;
+    let kind = "a ticket of Kafka that --with and --without cannot switch";
+    Some(Topic::new(
+        titled(id, summary).with_all([Block::step("see", see), Block::step("kind", kind)]),
+        json!({ "ticket": id, "summary": summary, "see": see }),
+    ))
 }

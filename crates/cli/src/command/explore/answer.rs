@@ -5,10 +5,8 @@ use std::collections::BTreeSet;
 use campaign::{Campaign, Ledger, Replay, Seeds, StopReason, Summary};
 use engine::describe::counted;
 use engine::judge::Batch;
-use engine::playback::Options;
 use invariants::Violation;
 use itertools::join;
-use search::{InputFiles, ScenarioInputs};
 use terminal::catch_interrupt;
 use viewer::summary::Block;
 
@@ -55,14 +53,10 @@ impl Findings<'_> {
         let failures = self.failures();
         let evidence = failures.iter().map(|failure| &failure.problem.blocks[..]);
         let compared = comparison::blocks(args, summary, &evidence.collect::<Vec<_>>().concat());
-        let shows_all = args.output.detail() == terminal::Detail::Verbose || args.report.is_some();
-        let (problems, named) = failure_blocks(
-            failures,
-            is_hazard,
-            (shows_all, |failure: &mut Failure| {
-                self.try_remedies(failure);
-            }),
-        );
+        let shows_all = args.is_verbose() || args.report.is_some();
+        let (problems, named) = failure_blocks(failures, is_hazard, shows_all, |failure| {
+            self.try_remedies(failure);
+        });
         let checklist = table.as_ref().map(|table| Checklist::new(table, &named));
 
         let mut answer = self.headline(checklist.as_ref().is_some_and(Checklist::has_actions));
@@ -96,9 +90,11 @@ impl Findings<'_> {
             let rollbacks = [table.rollback_table()];
             answer.push(Block::details("the table of rollbacks", rollbacks));
         }
-        let bugs = summary.excused.iter();
-        let bugs = bugs.filter(|(name, _)| !is_hazard(name) && !named.contains(name));
-        let bugs = bugs.map(|(name, at)| self.bug("accepted bug", name, at.times, at.first_seed));
+        let bugs = summary
+            .excused
+            .iter()
+            .filter(|(name, _)| !is_hazard(name) && !named.contains(name))
+            .map(|(name, at)| self.bug("accepted bug", name, at.times, at.first_seed));
         answer.extend(accepted_blocks(bugs.collect(), summary.failed));
         let single_run = single_run.filter(|_| self.paths.is_empty());
         answer
@@ -187,8 +183,10 @@ impl Findings<'_> {
                 " of the others",
             ),
         };
-        let losses = (losses > 0).then(|| format!("; {losses}{others} can lose or corrupt data"));
-        let losses = losses.unwrap_or_default();
+        let losses = match losses {
+            0 => String::new(),
+            count => format!("; {count}{others} can lose or corrupt data"),
+        };
         let count = counted(names.len() as u64, "known bug");
         let is_needed = names.len() > 1 || !hazards.is_empty() && !names.is_empty();
         (is_needed && self.args.baseline.is_none())
@@ -221,10 +219,18 @@ impl Findings<'_> {
         let Findings { args, summary, .. } = *self;
         let mut blocks = Vec::from_iter(changed_lines::overview(args, summary));
         blocks.extend(rule_sets::losses(args, summary));
-        let mut notes = args.upgrade.untested_notes(args.quorum);
-        notes.extend((args.profile.exceeds_fault_tolerance()).then(|| SAFETY_NOTE.to_owned()));
-        notes.extend((args.counting.until_saturated).then(|| coverage::saturation(summary)));
-        blocks.extend(notes.into_iter().map(Block::text));
+        blocks.extend(
+            args.upgrade
+                .untested_notes(args.quorum)
+                .into_iter()
+                .map(Block::text),
+        );
+        if args.profile.exceeds_fault_tolerance() {
+            blocks.push(Block::text(SAFETY_NOTE));
+        }
+        if args.counting.until_saturated {
+            blocks.push(Block::text(coverage::saturation(summary)));
+        }
         blocks
     }
 
@@ -265,11 +271,7 @@ impl Findings<'_> {
         if let Some(replay) = replay
             && let Some(violation) = replay.violations.iter().find(is_example)
         {
-            let (options, files) = (Options::default(), InputFiles::new());
-            failure.problem.try_remedies(
-                ScenarioInputs::new(&replay.scenario, &options, &files),
-                violation,
-            );
+            failure.problem.try_remedies_on(&replay.scenario, violation);
         }
     }
 

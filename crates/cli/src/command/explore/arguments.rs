@@ -20,7 +20,7 @@ use crate::command::shrink::EffortArgs;
 use crate::given_args::one_of;
 use crate::jobs_args::JobsArgs;
 use crate::log_args::LogArgs;
-use crate::release_args::OverrideArgs;
+use crate::release_args::{OverrideArgs, override_flags};
 use crate::trace_args::TraceArgs;
 use crate::verdict::VerdictArgs;
 
@@ -173,7 +173,7 @@ pub struct ExploreArgs {
     pub new_only: bool,
     /// Exit with 0 although these known bugs occur; or `all`, or `none`. A
     /// bug that --with injects is never accepted. With jars, also the signature of an intended change, which the output offers
-    #[arg(long, value_name = "NAME,…|all|none", value_delimiter = ',', value_parser = super::signatures::parse_cause)]
+    #[arg(long, value_name = "NAME,…|all|none", value_delimiter = ',', value_parser = crate::accept::parse_name_or_signature)]
     pub accept: Vec<&'static str>,
     /// The shrinking budget.
     #[command(flatten)]
@@ -255,10 +255,10 @@ impl ExploreArgs {
 
     /// The name of the campaign in the output: the profile, or the source and target releases.
     pub(super) fn title(&self) -> String {
-        self.upgrade.sources_and_targets().map_or_else(
-            || self.profile.to_string(),
-            |(from, to)| format!("upgrade from {from} to {to}"),
-        )
+        match self.upgrade.sources_and_targets() {
+            Some((from, to)) => format!("upgrade from {from} to {to}"),
+            None => self.profile.to_string(),
+        }
     }
 
     /// A copy with logging off and `report` set. The path is a placeholder: any value makes runs record the detail that HTML needs.
@@ -282,9 +282,8 @@ impl ExploreArgs {
             args.overrides.rules.clear();
         }
         if args.kafka.is_empty() && !args.table && !args.runs_upgrade_paths() {
-            args.kafka.push(ReleaseSet(
-                Generator::all_releases().pop().into_iter().collect(),
-            ));
+            args.kafka
+                .push(ReleaseSet(Vec::from_iter(Generator::all_releases().pop())));
         }
         let mut build_numbers = 1..=u8::MAX;
         let lists = args.upgrade.from.iter_mut().chain(&mut args.upgrade.to);
@@ -317,8 +316,11 @@ impl ExploreArgs {
 
     /// The rules that the options and their releases change.
     pub(super) fn changed_rules(&self) -> Vec<releases::RuleChange> {
-        let lists = self.upgrade.sources_and_targets().into_iter();
-        let of_paths = lists.flat_map(|(from, to)| [from.0, to.0].concat());
+        let of_paths = self
+            .upgrade
+            .sources_and_targets()
+            .into_iter()
+            .flat_map(|(from, to)| [from.0, to.0].concat());
         let overrides = self.overrides.overrides().unwrap_or_default();
         outcomes::changed_rules(of_paths.chain(self.kafka_releases()), &overrides)
     }
@@ -333,8 +335,7 @@ impl ExploreArgs {
 
     /// The key of this campaign in a resume file: the options without the seeds, and a digest of the profile.
     pub(super) fn resume_key(&self) -> String {
-        let rules = self.counting.rules.then(|| "--rules".to_owned());
-        let options = self.command(rules);
+        let options = self.command(self.counting.rules.then_some("--rules"));
         let mut profile_digest = Digest::new();
         profile_digest.write_bytes(format!("{:?}", self.profile).as_bytes());
         format!("{options} # profile {:016x}", profile_digest.value())
@@ -342,7 +343,7 @@ impl ExploreArgs {
 
     /// The shell command that reruns `seed` with the same options.
     pub(super) fn repeat_command(&self, seed: u64) -> String {
-        self.command(Some(format!("--seed {seed}")))
+        self.command(Some(&format!("--seed {seed}")))
     }
 
     /// The command that runs the same seeds, and fails only for a new failure.
@@ -359,48 +360,46 @@ impl ExploreArgs {
             (_, 1) => format!("--seed {}", self.seeds),
             _ => format!("--seeds {}", self.seeds),
         };
-        args.command(Some(seeds))
+        args.command(Some(&seeds))
     }
 
-    fn command(&self, extra_option: Option<String>) -> String {
-        let mut parts = vec![match self.upgrade.sources_and_targets() {
+    fn command(&self, extra_option: Option<&str>) -> String {
+        let option = |name, value: &str| (!value.is_empty()).then(|| format!("--{name} {value}"));
+        let flag = |name, is_set: bool| is_set.then(|| format!("--{name}"));
+        let subject = match self.upgrade.sources_and_targets() {
             Some((from, to)) => format!(
-                "kraftsim explore --from {} --to {}",
+                "--from {} --to {}",
                 shell::path(from.to_string()),
                 shell::path(to.to_string())
             ),
-            None => format!(
-                "kraftsim explore --profile {}",
-                shell::path(self.profile.name())
-            ),
-        }];
-        if !self.situations.is_empty() {
-            parts.push(format!("--situation {}", self.situation_names().join(",")));
+            None => format!("--profile {}", shell::path(self.profile.name())),
+        };
+        let mut releases = self.kafka_argument();
+        if self.has_jars() && !releases.is_empty() {
+            releases = shell::path(releases);
         }
-        parts.extend(self.voters.map(|voters| format!("--voters {voters}")));
-        let quorum = self.quorum.map(QuorumKind::name);
-        parts.extend(quorum.map(|quorum| format!("--quorum {quorum}")));
-        parts.extend(extra_option);
-        let releases = self.kafka_argument();
-        if !releases.is_empty() {
-            let quoted = self.has_jars().then(|| shell::path(&releases));
-            parts.push(format!("--kafka {}", quoted.unwrap_or(releases)));
-        }
-        let baseline = self.baseline.and_then(jvm::Jars::for_release);
-        parts.extend(baseline.map(|jars| format!("--baseline {}", shell::path(jars.path()))));
-        parts.extend(self.new_only.then(|| "--new-only".to_owned()));
-        parts.extend(
-            (!self.accept.is_empty()).then(|| format!("--accept {}", self.accept.join(","))),
-        );
         let path = self.upgrade.path().ok().flatten();
-        parts.extend(path.map(|path| format!("--steps {}", shell::path(path.to_text()))));
-        parts.extend(self.brokers.then(|| "--brokers".to_owned()));
-        parts.extend(self.unsupported.then(|| "--unsupported".to_owned()));
-        parts.extend(crate::release_args::override_flags(
-            &self.overrides.added_ids(),
-            &self.overrides.fixed_bugs,
-        ));
-        parts.join(" ")
+        let options = [
+            option("situation", &self.situation_names().join(",")),
+            self.voters.map(|voters| format!("--voters {voters}")),
+            option("quorum", self.quorum.map_or("", QuorumKind::name)),
+            extra_option.map(str::to_owned),
+            option("kafka", &releases),
+            self.baseline_option(),
+            flag("new-only", self.new_only),
+            option("accept", &self.accept.join(",")),
+            path.map(|path| format!("--steps {}", shell::path(path.to_text()))),
+            flag("brokers", self.brokers),
+            flag("unsupported", self.unsupported),
+        ];
+        let options = join([subject].iter().chain(options.iter().flatten()), " ");
+        let overrides = override_flags(&self.overrides.added_ids(), &self.overrides.fixed_bugs);
+        format!("kraftsim explore {options}{overrides}")
+    }
+
+    pub(super) fn baseline_option(&self) -> Option<String> {
+        let jars = jvm::Jars::for_release(self.baseline?)?;
+        Some(format!("--baseline {}", shell::path(jars.path())))
     }
 }
 

@@ -1,17 +1,15 @@
 //! Converts the run of one seed to a scenario.
 
-use std::path::PathBuf;
-
 use campaign::Replay;
 use engine::describe::escape_unprintable;
 use engine::playback::Options;
-use files::scenarios::{ScenarioText, write_new};
+use files::scenarios::write_new;
 use scenario::action::Declaration;
 use terminal::{Diagnosis, Exit};
 use viewer::summary::Summary;
 
 use super::arguments::ExploreArgs;
-use crate::command::run::report::RunReport;
+use crate::command::run::report::{RunReport, unsaved};
 use crate::command::run::{self, html, keep};
 
 pub(super) const NOT_REPRODUCED_NOTE: &str = "# `explore` failed with a check that this scenario does not contain, so `run` does not repeat the failure.\n";
@@ -78,16 +76,8 @@ pub(super) fn run_without_causes(
         title = format!("{title} on {releases}");
     }
     let name = format!("{}-{seed}.scenario", args.profile.stem());
-    let source = ScenarioText {
-        path: PathBuf::from(&name),
-        name,
-        text: format!(
-            "{}\n{}",
-            Declaration::Title(escape_unprintable(&title).into_owned()),
-            replay.scenario
-        ),
-    };
-    let text = source.text.clone();
+    let title = Declaration::Title(escape_unprintable(&title).into_owned());
+    let text = format!("{title}\n{}", replay.scenario);
     let options = match args.report {
         Some(_) => viewer::options(),
         None => Options {
@@ -96,8 +86,9 @@ pub(super) fn run_without_causes(
         },
     };
     let _log_guard = args.log.begin();
-    let report = run::run_scenario_without_causes(source, &args.jars(), &options)
-        .map_err(|_| replay_error(replay, "it cannot be read again").found(text))?;
+    let report =
+        run::run_scenario_without_causes(unsaved(&name, text.clone()), &args.jars(), &options)
+            .map_err(|_| replay_error(replay, "it cannot be read again").found(text))?;
     // A seed's run stops when a node on real Kafka jars hangs, but its scenario continues, so the hashes may differ.
     let is_hang = |violation: &invariants::Violation| {
         violation.breach.exit_reason() == Some(node::ExitReason::EndlessLoop)

@@ -40,11 +40,14 @@ impl ExploreArgs {
                 .expect("the option's parser has opened them")
                 .bind(name)
         };
-        let replacements = self
-            .jars()
-            .into_iter()
-            .zip(baseline_args.jars())
-            .map(|(patched, original)| Replacement::new(patched, original, bind));
+        let replacements =
+            self.jars()
+                .into_iter()
+                .zip(baseline_args.jars())
+                .map(|(patched, original)| Replacement {
+                    releases: [patched, original],
+                    swapped: [bind(patched, original), bind(original, patched)],
+                });
         let campaign = baseline_args.campaign()?;
         let cache = cache_path(&encode_options(&baseline_args)?.to_string());
         let removes_guard = self.removes_guard();

@@ -9,14 +9,17 @@ use terminal::Diagnosis;
 use upgrade::{Brokers, Error, Generator};
 
 use super::arguments::ExploreArgs;
+use crate::output::diagnosis;
 
 impl ExploreArgs {
     pub(super) fn campaign(&self) -> Result<Campaign, Diagnosis> {
-        let accepted = self
-            .accepted()?
-            .or(self.new_only.then_some(AcceptedBugs::All));
-        let campaign = self.base_campaign()?;
-        Ok(accepted.into_iter().fold(campaign, Campaign::accepting))
+        let default = if self.new_only {
+            AcceptedBugs::All
+        } else {
+            AcceptedBugs::NONE
+        };
+        let accepted = self.accepted()?.unwrap_or(default);
+        Ok(self.base_campaign()?.accepting(accepted))
     }
 
     /// The `--with` bugs that all releases already have. Empty with `--new-only`, which removes known bugs unless `--with` names them.
@@ -45,24 +48,13 @@ impl ExploreArgs {
         let overrides = self.bug_overrides(releases)?;
         let exploration = |profile: &ProfileKind| {
             check_quorum_kind(profile, releases, selection)?;
-            let exploration = exploration_for_profile(profile, releases, overrides.clone())?
-                .with_selection(selection.clone());
-            exploration.map_err(|error| Diagnosis::new(error.to_string()))
+            exploration_for_profile(profile, releases, overrides.clone())?
+                .with_selection(selection.clone())
+                .map_err(diagnosis)
         };
-        match &self.profile {
-            ProfileKind::Latest => self.mixed_campaign(&exploration),
-            profile => Ok(Campaign::from_exploration(
-                exploration(profile)?,
-                self.new_only,
-            )),
+        if self.profile != ProfileKind::Latest {
+            return exploration(&self.profile).map(Campaign::from_exploration);
         }
-    }
-
-    /// The campaign of the profile `latest`.
-    fn mixed_campaign(
-        &self,
-        exploration: &dyn Fn(&ProfileKind) -> Result<Exploration, Diagnosis>,
-    ) -> Result<Campaign, Diagnosis> {
         // Fail if even `bootstrap` cannot run with these releases and options. Other unsupported profiles are skipped.
         exploration(&ProfileKind::Faults(Profile::Bootstrap))?;
         let is_unusable = |profile: &ProfileKind| {
@@ -73,7 +65,7 @@ impl ExploreArgs {
         let profiles = usable.filter_map(|(profile, slots)| {
             Some((profile.name(), exploration(profile).ok()?, *slots))
         });
-        Ok(Campaign::from_profiles(profiles.collect(), self.new_only))
+        Ok(Campaign::from_profiles(profiles.collect()))
     }
 
     fn path_campaign(&self, from: Vec<Release>, to: Vec<Release>) -> Result<Campaign, Diagnosis> {
@@ -90,10 +82,10 @@ impl ExploreArgs {
                 );
             }
         }
-        let mut generator = self
-            .quorum
-            .into_iter()
-            .fold(Generator::new(from, to), Generator::quorum);
+        let mut generator = Generator::new(from, to);
+        if let Some(quorum) = self.quorum {
+            generator = generator.quorum(quorum);
+        }
         if let Some(voters) = self.voters {
             generator = generator.voters([voters as usize]);
         }
@@ -111,7 +103,7 @@ impl ExploreArgs {
             ]);
         }
         Campaign::from_upgrade_generator(generator, overrides).map_err(|error| {
-            let diagnosis = Diagnosis::new(error.to_string()).at(self.title());
+            let diagnosis = diagnosis(&error).at(self.title());
             match error {
                 Error::UnsupportedCluster(_) => {
                     diagnosis.advice("leave out --quorum dynamic, or begin on 3.9 or later")
@@ -143,19 +135,15 @@ pub(crate) fn exploration_for_profile(
     releases: &[Release],
     overrides: BugOverrides,
 ) -> Result<Exploration, Diagnosis> {
-    let exploration = match profile {
+    match profile {
         ProfileKind::Recipe { recipe, .. } => {
-            Exploration::from_recipe(recipe.clone(), releases, overrides)
-                .map_err(|error| error.to_string())
+            Exploration::from_recipe(recipe.clone(), releases, overrides).map_err(diagnosis)
         }
         ProfileKind::Faults(profile) => {
-            Exploration::new(*profile, releases, overrides).map_err(|error| error.to_string())
+            Exploration::new(*profile, releases, overrides).map_err(diagnosis)
         }
-        ProfileKind::Latest => {
-            unreachable!("this is not a single exploration")
-        }
-    };
-    exploration.map_err(Diagnosis::new)
+        ProfileKind::Latest => unreachable!("this is not a single exploration"),
+    }
 }
 
 /// Fails if the runs need a dynamic quorum (KIP-853) and a release does not support it.

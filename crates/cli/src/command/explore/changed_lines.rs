@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use campaign::{ChangedLine, Executed, Summary};
 use engine::describe::counted;
 use itertools::join;
-use serde::Serialize;
 use serde_json::{Value, json};
 use viewer::summary::Block;
 
@@ -110,33 +109,32 @@ pub(super) fn blocks(summary: &Summary) -> Vec<Block> {
 }
 
 /// The changed methods that one scenario executes, by their full names, such as `kafka.Outer$Inner.run`.
-#[derive(Clone, Debug, Serialize)]
-#[serde(transparent)]
-pub(super) struct ExecutedMethods(pub(super) BTreeSet<String>);
+pub(super) type ExecutedMethods = BTreeSet<String>;
 
-impl ExecutedMethods {
-    pub(super) fn block(&self, args: &ExploreArgs) -> Block {
-        let limit = if args.is_verbose() {
-            self.0.len()
+impl ExploreArgs {
+    /// Names the changed methods that the scenario of a failure executes, if they are known.
+    pub(super) fn patch_step(&self, methods: Option<&ExecutedMethods>) -> Option<Block> {
+        let methods = methods?;
+        let limit = if self.is_verbose() {
+            methods.len()
         } else {
             MAX_LISTED
         };
-        let names = self
-            .0
+        let mut names: Vec<_> = methods
             .iter()
             .take(limit)
-            .filter_map(|name| name.rsplit_once('.'));
-        let mut names: Vec<_> = names
+            .filter_map(|name| name.rsplit_once('.'))
             .map(|(class, method)| short_name(class, method))
             .collect();
-        if let more @ 1.. = self.0.len().saturating_sub(limit) {
+        if let more @ 1.. = methods.len().saturating_sub(limit) {
             names.push(format!("and {more} more"));
         }
-        let text = match names.join(", ") {
-            names if names.is_empty() => "Its scenario executes no changed line.".to_owned(),
-            names => format!("Its scenario executes changes in {names}."),
+        let text = if names.is_empty() {
+            "Its scenario executes no changed line.".to_owned()
+        } else {
+            format!("Its scenario executes changes in {}.", names.join(", "))
         };
-        Block::step("patch", text)
+        Some(Block::step("patch", text))
     }
 }
 

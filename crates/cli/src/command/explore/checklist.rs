@@ -9,8 +9,7 @@ use releases::{KnownBug, Release, Severity, harm};
 use upgrade::{Hazard, Occasion, Precaution};
 use viewer::summary::{Block, Summary, Table};
 
-use super::precaution::Action;
-use super::stored_configs;
+use super::stored_configs::StoredConfigRow;
 use super::upgrade_table::{HazardRow, UpgradeTable};
 use super::verdict::Entry;
 
@@ -24,6 +23,62 @@ const DYNAMIC_STEP: &str = with_commands!(
     RaiseFeaturesByName
 );
 
+const REMOVE_CONFIGS: &str = with_commands!(
+    "Delete the topic configs at risk with `{}`.",
+    DeleteTopicConfig
+);
+
+/// One numbered item.
+struct Action {
+    occasion: Occasion,
+    severity: Severity,
+    /// What can happen.
+    risk: String,
+    /// How to avoid it.
+    step: &'static str,
+    /// The hazards that it avoids.
+    names: Vec<&'static str>,
+}
+
+/// What to do about the stored configs before the roll: one action for each fate.
+fn config_actions(rows: &[StoredConfigRow]) -> Vec<Action> {
+    let action = |fate: &str, severity, risk: &str, step, name| {
+        let rows = rows.iter().filter(|row| row.fate == fate);
+        let subjects = join(rows.map(StoredConfigRow::subject), " or ");
+        (!subjects.is_empty()).then(|| Action {
+            occasion: Occasion::BeforeRoll,
+            severity,
+            risk: format!("{risk} {subjects}."),
+            step,
+            names: Vec::from_iter(name),
+        })
+    };
+    let actions = [
+        action(
+            "rejected",
+            Severity::Medium,
+            "No broker starts if a topic has",
+            REMOVE_CONFIGS,
+            Some("stored-config-rejected"),
+        ),
+        action(
+            "blocks-changes",
+            Severity::Low,
+            "Config changes are refused for a topic that has",
+            REMOVE_CONFIGS,
+            Some(KnownBug::KAFKA_19851.id),
+        ),
+        action(
+            "dropped",
+            Severity::Low,
+            "The new release ignores a topic's",
+            "Stop relying on removed topic configs.",
+            None,
+        ),
+    ];
+    actions.into_iter().flatten().collect()
+}
+
 impl Action {
     fn of(row: &HazardRow) -> Self {
         let harm = harm(row.name);
@@ -36,11 +91,12 @@ impl Action {
         }
     }
 
-    fn heading(&self) -> &'static str {
+    /// The index of its heading in [`HEADINGS`].
+    fn stage(&self) -> usize {
         match self.occasion {
-            Occasion::BeforeRoll => HEADINGS[0],
-            Occasion::BeforeFinalizing => HEADINGS[1],
-            _ => HEADINGS[2],
+            Occasion::BeforeRoll => 0,
+            Occasion::BeforeFinalizing => 1,
+            _ => 2,
         }
     }
 
@@ -92,6 +148,7 @@ const HEADINGS: [&str; 3] = ["Before the roll", "Before finalizing", "Afterwards
 pub(super) struct Checklist<'a> {
     /// The hazards, the most severe first.
     rows: Vec<&'a HazardRow>,
+    /// In the order of their numbers.
     actions: Vec<Action>,
     table: &'a UpgradeTable,
 }
@@ -105,12 +162,12 @@ impl<'a> Checklist<'a> {
         let is_open = |row: &&HazardRow| !named.iter().any(|name| name == row.name);
         let mut rows: Vec<_> = table.hazards.iter().filter(is_open).collect();
         rows.sort_by_cached_key(|row| Reverse(Action::of(row).severity));
-        let mut actions = stored_configs::actions(&table.stored_configs);
+        let mut actions = config_actions(&table.stored_configs);
         for row in rows.iter().filter(|row| row.of_upgrade) {
             let new = Action::of(row);
             // Hazards with the same workaround share an action.
             let is_same = |old: &&mut Action| {
-                let is_shared = row.workaround == Some(old.step) && old.heading() == new.heading();
+                let is_shared = row.workaround == Some(old.step) && old.stage() == new.stage();
                 is_shared || old.names.contains(&row.name)
             };
             match actions.iter_mut().find(is_same) {
@@ -126,7 +183,7 @@ impl<'a> Checklist<'a> {
             step: DYNAMIC_STEP,
             names: vec![DYNAMIC_TICKET],
         }));
-        actions.sort_by_key(|action| Reverse(action.severity));
+        actions.sort_by_key(|action| (action.stage(), Reverse(action.severity)));
         Checklist {
             rows,
             actions,
@@ -140,12 +197,8 @@ impl<'a> Checklist<'a> {
 
     /// Counts the actions, and names those whose omission can lose data.
     pub(super) fn overview(&self) -> Option<String> {
-        let ordered = HEADINGS.iter().flat_map(|heading| {
-            let actions = self.actions.iter();
-            actions.filter(move |action| action.heading() == *heading)
-        });
         let vital = (1..)
-            .zip(ordered)
+            .zip(&self.actions)
             .filter(|(_, action)| action.severity >= Severity::High);
         let risk = match join(vital.map(|(number, _)| number), " or ") {
             none if none.is_empty() => none,
@@ -157,14 +210,11 @@ impl<'a> Checklist<'a> {
 
     /// `pairs` has the upgrades that the paths make.
     pub(super) fn blocks(&self, pairs: &[(Release, Release)], entry: Examples<'_>) -> Vec<Block> {
-        let mut numbers = 1..;
-        let mut blocks = Vec::from(HEADINGS.map(|heading| {
-            let items = self.actions.iter().filter(|item| item.heading() == heading);
-            let items = items
-                .zip(&mut numbers)
-                .map(|(item, at)| item.block(at, self.table));
-            Block::from(Summary::section(heading).with_all(items))
-        }));
+        let mut stages = HEADINGS.map(Summary::section);
+        for (number, action) in (1..).zip(&self.actions) {
+            stages[action.stage()].push(action.block(number, self.table));
+        }
+        let mut blocks = Vec::from(stages.map(Block::from));
         blocks.extend(self.table.failed_retries.map(|count| {
             let (paths, seed) = (counted(count.times, "path"), count.first_seed);
             Block::warning(format!("with the precautions, {paths} failed for no known cause, the first with seed {seed}."))
@@ -183,8 +233,11 @@ impl<'a> Checklist<'a> {
                 .into(),
         );
         blocks.extend(self.other_bugs(pairs, entry));
-        let hit = self.rows.iter().filter(|row| row.paths > 0);
-        let hit = hit.map(|row| (entry(row).section).with(Block::step("when", row.precondition)));
+        let hit = self
+            .rows
+            .iter()
+            .filter(|row| row.paths > 0)
+            .map(|row| (entry(row).section).with(Block::step("when", row.precondition)));
         blocks.push(Block::details("each bug with an example", hit));
         blocks
     }

@@ -7,26 +7,32 @@ use viewer::summary::{Block, Tone};
 
 use super::arguments::ExploreArgs;
 use super::meaning::meaning;
-use super::signatures::is_signature;
+use crate::accept::is_signature;
 use crate::problems::sentence;
 
 pub(super) fn describe_likely_causes(causes: &[String]) -> Option<String> {
     (!causes.is_empty()).then(|| format!("probably {}", causes.join(" or ")))
 }
 
-/// Whether the comparison has not decided this failure, and so must not call it introduced.
-pub(super) fn is_consequence(summary: &Summary, signature: &str) -> bool {
-    let mut compared = summary.compared.iter();
-    compared.any(|failure| failure.signature == signature && failure.result == Change::Consequence)
+/// The compared failure with this signature.
+fn find<'a>(summary: &'a Summary, signature: &str) -> Option<&'a ComparedFailure> {
+    summary
+        .compared
+        .iter()
+        .find(|failure| failure.signature == signature)
+}
+
+pub(super) fn change_of(summary: &Summary, signature: &str) -> Option<Change> {
+    Some(find(summary, signature)?.result)
 }
 
 /// The verdict of a comparison of `runs`, such as `8 seeds`, in which no seed has failed.
 pub(super) fn headline(summary: &Summary, runs: &str) -> String {
-    let undecided = summary
+    let count = summary
         .compared
         .iter()
-        .filter(|failure| failure.result == Change::Undecided && failure.seeds > 0);
-    let count = undecided.count() as u64;
+        .filter(|failure| failure.result == Change::Undecided && failure.seeds > 0)
+        .count() as u64;
     let failures = counted(count, "failure");
     if summary.is_patch_untested() {
         format!("no verdict, because none of {runs} has loaded a changed class")
@@ -48,24 +54,22 @@ pub(super) fn headline(summary: &Summary, runs: &str) -> String {
 }
 
 pub(super) fn unloaded_classes(summary: &Summary) -> Vec<&str> {
-    let classes = summary.changed_classes.iter();
-    classes
+    summary
+        .changed_classes
+        .iter()
         .filter_map(|(class, is_loaded)| (!is_loaded).then_some(class.as_str()))
         .collect()
 }
 
 /// The evidence that the failure with this signature was introduced; `None` if it was not.
 pub(super) fn evidence(args: &ExploreArgs, summary: &Summary, signature: &str) -> Option<Block> {
-    let mut failures = summary.compared.iter();
-    let failure = failures
-        .find(|failure| failure.signature == signature && failure.result == Change::Introduced)?;
-    Some(entry(args, summary, failure))
+    let failure = find(summary, signature)?;
+    (failure.result == Change::Introduced).then(|| entry(args, summary, failure))
 }
 
 fn is_listed_under_cause(summary: &Summary, failure: &ComparedFailure) -> bool {
     let has_own_entry = |name: &String| {
-        let mut failures = summary.compared.iter();
-        failures.any(|failure| failure.signature == *name && failure.result != Change::Consequence)
+        change_of(summary, name).is_some_and(|change| change != Change::Consequence)
     };
     failure.result == Change::Consequence
         && failure.follows.as_ref().is_some_and(has_own_entry)
@@ -80,12 +84,15 @@ pub(super) fn blocks(args: &ExploreArgs, summary: &Summary, shown: &[Block]) -> 
         .filter(|failure| !is_listed_under_cause(summary, failure))
         .sorted_by_key(|failure| (!failure.is_possible_regression(), failure.result))
         .map(|failure| entry(args, summary, failure));
-    let unmatched = args.accept.iter().filter(|name| {
-        let mut excused = summary.excused.iter();
-        is_signature(name)
-            && !excused.any(|(excused, _)| invariants::signature_covers(name, excused))
-    });
-    let unmatched = unmatched.map(|name| Block::text(format!("accepted, but in no seed: {name}")));
+    let unmatched = args
+        .accept
+        .iter()
+        .filter(|name| {
+            let mut excused = summary.excused.iter();
+            is_signature(name)
+                && !excused.any(|(excused, _)| invariants::signature_covers(name, excused))
+        })
+        .map(|name| Block::text(format!("accepted, but in no seed: {name}")));
     entries
         .filter(|block| !shown.contains(block))
         .chain(unmatched)

@@ -36,8 +36,9 @@ pub(super) fn document(summary: &Summary, goals: &BTreeSet<CoveragePoint>) -> Va
             .or_default()
             .insert(&point.what, count.times);
     }
-    let unreached = unreached(summary, goals).into_iter();
-    let unreached = unreached.map(|point| format!("{}: {}", point.kind, point.what));
+    let unreached = unreached(summary, goals)
+        .into_iter()
+        .map(|point| format!("{}: {}", point.kind, point.what));
     json!({ "reached": counts_by_kind, "not_reached": unreached.collect::<Value>() })
 }
 
@@ -45,7 +46,7 @@ pub(super) fn document(summary: &Summary, goals: &BTreeSet<CoveragePoint>) -> Va
 pub(super) fn blocks(summary: &Summary, ledger: &Ledger) -> Vec<Block> {
     let describe = |point: &CoveragePoint| Block::text(format!("{}: {}", point.kind, point.what));
     let Some(file) = ledger.coverage() else {
-        let mut points = unreached(summary, ledger.coverage_targets());
+        let mut points = unreached(summary, &ledger.coverage_targets);
         points.retain(|_| summary.seed_count() >= MIN_SEEDS_TO_REPORT_UNREACHED);
         return vec![Block::details(
             "what was not reached",
@@ -59,8 +60,8 @@ pub(super) fn blocks(summary: &Summary, ledger: &Ledger) -> Vec<Block> {
     let lists = [
         ("reached by earlier runs only", earlier),
         ("never reached", never),
-    ];
-    let lists = lists.map(|(label, points)| {
+    ]
+    .map(|(label, points)| {
         let section = viewer::summary::Summary::new(Tone::Strong, label, points.len().to_string());
         section
             .with_all(points.into_iter().map(|(point, _)| describe(point)))

@@ -20,8 +20,10 @@ pub(super) fn block(args: &ExploreArgs, summary: &Summary) -> Block {
         let failures = summary.failures.iter().take(MAX_DESCRIBED_SEEDS);
         blocks.extend(failures.map(|result| failed_seed(args, result)));
     }
-    let skips = summary.skipped.iter();
-    let skips = skips.map(|(name, count)| [name.clone(), count.times.to_string()]);
+    let skips = summary
+        .skipped
+        .iter()
+        .map(|(name, count)| [name.clone(), count.times.to_string()]);
     blocks.push(Table::new(["checks skipped", "seeds"], skips).into());
     let gaps = summary.checks().describe_coverage_gaps();
     blocks.extend(gaps.into_iter().map(Block::text));
@@ -29,17 +31,23 @@ pub(super) fn block(args: &ExploreArgs, summary: &Summary) -> Block {
 }
 
 fn totals(args: &ExploreArgs, summary: &Summary) -> Vec<Block> {
-    let results = super::describe_counts(summary.results, summary.failed);
+    let results = super::render::describe_counts(summary);
     let mut blocks = vec![Block::step("seeds", results)];
-    let failing = join(summary.failures.iter().map(|result| result.seed), " ");
-    blocks.extend((summary.failed > 0).then(|| Block::step("failing", failing)));
-    let totals = [
-        counted(summary.events, "event"),
-        counted(summary.messages, "message"),
-        counted(summary.faults, "fault"),
-        counted(summary.simulated_us / 1_000_000, "simulated second"),
-    ];
-    blocks.extend((!args.runs_upgrade_paths()).then(|| Block::step("totals", totals.join(", "))));
+    if summary.failed > 0 {
+        blocks.push(Block::step(
+            "failing",
+            join(summary.failures.iter().map(|result| result.seed), " "),
+        ));
+    }
+    if !args.runs_upgrade_paths() {
+        let totals = [
+            counted(summary.events, "event"),
+            counted(summary.messages, "message"),
+            counted(summary.faults, "fault"),
+            counted(summary.simulated_us / 1_000_000, "simulated second"),
+        ];
+        blocks.push(Block::step("totals", totals.join(", ")));
+    }
     blocks.extend(FaultCounts::new(summary).block());
     if let Some((duration, seed)) = summary.slowest {
         let text = format!("at most {}, in seed {seed}", Time::from_micros(duration));

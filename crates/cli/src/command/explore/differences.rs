@@ -32,23 +32,25 @@ pub(super) fn blocks(args: &ExploreArgs, summary: &Summary) -> Vec<Block> {
     let mut groups = found.groups.iter().map(|group| entry(args, group));
     let mut blocks: Vec<_> = groups.by_ref().take(MAX_LISTED).collect();
     blocks.push(Block::details("more differences", groups));
-    blocks.extend(found.timing_seeds.first().map(|first| {
+    if let Some(first) = found.timing_seeds.first() {
         let seeds = counted(found.timing_seeds.len() as u64, "seed");
-        Block::text(format!(
+        blocks.push(Block::text(format!(
             "Timing can explain the first difference in {seeds}, such as seed {first}."
-        ))
-    }));
-    blocks.extend(found.seeds_without_outputs.first().map(|first| {
+        )));
+    }
+    if let Some(first) = found.seeds_without_outputs.first() {
         let seeds = counted(found.seeds_without_outputs.len() as u64, "seed");
         let text = format!(
             "Not compared: {seeds} with another hash, such as seed {first}. A run on one of the builds has left no outputs."
         );
-        Block::Text(Some(Tone::Warning), text)
-    }));
-    blocks.extend((found.unexamined_seeds > 0).then(|| {
+        blocks.push(Block::Text(Some(Tone::Warning), text));
+    }
+    if found.unexamined_seeds > 0 {
         let seeds = counted(found.unexamined_seeds, "more seed");
-        Block::text(format!("Not examined: {seeds} with another hash."))
-    }));
+        blocks.push(Block::text(format!(
+            "Not examined: {seeds} with another hash."
+        )));
+    }
     blocks
 }
 

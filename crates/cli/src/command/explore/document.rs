@@ -2,13 +2,12 @@
 
 use campaign::{Count, StopReason, Summary};
 use invariants::Skip;
-use releases::Release;
 use scenario::action::QuorumKind;
 use serde_json::{Value, json};
 
 use super::arguments::ExploreArgs;
 use crate::command::checks;
-use crate::output::joined;
+use crate::output::{joined, release_names};
 
 /// The result of a fault campaign, which has one simulation with random faults per seed.
 pub(super) fn of_faults(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> Value {
@@ -25,7 +24,7 @@ pub(super) fn of_faults(args: &ExploreArgs, summary: &Summary, stop_reason: Stop
     });
     let selection = json!({
         "profile": args.profile.name(),
-        "kafka": args.kafka_releases().into_iter().map(Release::name).collect::<Value>(),
+        "kafka": release_names(&args.kafka_releases()),
         "situations": args.situation_names(),
         "voters": args.voters,
         "quorum": args.quorum.map(QuorumKind::name),
@@ -64,15 +63,19 @@ pub(super) fn extent(args: &ExploreArgs, summary: &Summary, stop_reason: StopRea
 }
 
 pub(super) fn seeds_by_invariant(summary: &Summary) -> Value {
-    let counts = summary.by_invariant.iter();
-    counts.map(|(id, count)| (id, count.times)).collect()
+    summary
+        .by_invariant
+        .iter()
+        .map(|(id, count)| (id, count.times))
+        .collect()
 }
 
 /// What was checked, and what was not.
 pub(super) fn checks(summary: &Summary) -> Value {
     let is_exemption = |name: &str| {
-        let mut skips = Skip::ALL.iter();
-        skips.any(|skip| skip.name() == name && skip.is_exemption())
+        Skip::ALL
+            .iter()
+            .any(|skip| skip.name() == name && skip.is_exemption())
     };
     let (exemptions, skipped): (Vec<_>, Vec<_>) = summary
         .skipped

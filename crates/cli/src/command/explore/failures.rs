@@ -86,14 +86,17 @@ pub(super) fn write_all(
             }
             folder = (exists || written.is_some()).then(|| args.failures.join(name));
         }
-        let existing_folders = group.failures.iter().map(|member| {
-            if folder.is_none() || *member == failure {
-                return None;
-            }
-            let (name, exists) = folder_for(args, member, &folders).ok()?;
-            exists.then(|| args.failures.join(name))
-        });
-        let existing_folders = existing_folders.collect();
+        let existing_folders = group
+            .failures
+            .iter()
+            .map(|member| {
+                if folder.is_none() || *member == failure {
+                    return None;
+                }
+                let (name, exists) = folder_for(args, member, &folders).ok()?;
+                exists.then(|| args.failures.join(name))
+            })
+            .collect();
         folders.push(FailureFolder {
             existing_folders,
             failures: group.failures.into_iter().cloned().collect(),
@@ -282,8 +285,22 @@ fn write(
     let (original, shrunk, mut report) = shrink_failure(args, campaign, failure, shrinker)?;
     SHRUNK_NAME.clone_into(&mut report.source.name);
     let is_interrupted = shrinker.should_stop();
-    let mut summary = document(args, name, failure, shrunk.as_ref(), &original);
-    summary.changed_methods = args.executed_methods(scenario_text(&report));
+    let (shrunk, violation) = (shrunk.as_ref(), &failure.violation);
+    let unshrunk_count = original.scenario.statements().count();
+    let summary = FailureFile {
+        violation: shrunk.map(|shrunk| files::json::violation(&shrunk.violation)),
+        known_bugs: violation.known_bugs.clone(),
+        failing_seeds: failure.count,
+        seeds: failure.seeds.clone(),
+        original_seed: failure.earliest,
+        commands_before: shrunk.map_or(unshrunk_count, |shrunk| shrunk.commands_before),
+        commands: shrunk.map_or(unshrunk_count, |shrunk| shrunk.commands),
+        repeat_commands: vec![run_command(args, &args.failures.join(name))],
+        signature: args.has_jars().then(|| violation.signature.clone()),
+        likely_causes: args.has_jars().then(|| violation.likely_causes.clone()),
+        changed_methods: args.executed_methods(scenario_text(&report)),
+        ..FailureFile::of(args)
+    };
     write_folder(args, name, (&original, &report), &summary)?;
     let written = WrittenFailure {
         command_count: summary.commands as u64,
@@ -305,18 +322,21 @@ pub(super) fn write_folder(
         format!("{name}, shrunk from seed {}", summary.original_seed),
     )
     .with_all(problems.iter().map(ProblemDescription::summary))
+    .with_all(args.patch_step(summary.changed_methods.as_ref()))
     .with_all(
         summary
-            .changed_methods
+            .repeat_commands
             .iter()
-            .map(|methods| methods.block(args)),
+            .map(|command| Block::command("repeat", command)),
     )
-    .with_all((summary.repeat_commands.iter()).map(|command| Block::command("repeat", command)))
     .with_all(skip_blocks(&shrunk.checks()));
     let summary = serde_json::to_string_pretty(summary).expect("all keys are strings");
     let logs = KafkaLogs::capture(shrunk)?.files();
-    let lines = shrunk.cause_lines().into_iter();
-    let events: String = lines.map(|line| line + "\n").collect();
+    let events: String = shrunk
+        .cause_lines()
+        .into_iter()
+        .map(|line| line + "\n")
+        .collect();
     create_folder(&args.failures, name, |folder| {
         for (name, text) in &logs {
             folder.file(name, text.as_bytes())?;
@@ -354,7 +374,7 @@ pub(super) fn scenario_text(report: &RunReport) -> String {
 }
 
 /// The content of `failure.json`. Only upgrade paths set `steps`; only fault runs on real jars set `signature` and `likely_causes`.
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 pub(super) struct FailureFile {
     pub(super) version: u64,
     pub(super) violation: Option<Value>,
@@ -380,33 +400,16 @@ pub(super) struct FailureFile {
     pub(super) changed_methods: Option<ExecutedMethods>,
 }
 
-fn document(
-    args: &ExploreArgs,
-    name: &str,
-    failure: &DistinctFailure,
-    shrunk: Option<&ShrunkScenario>,
-    original: &RunReport,
-) -> FailureFile {
-    let unshrunk_count = original.scenario.statements().count();
-    FailureFile {
-        version: format_version::CURRENT,
-        violation: shrunk.map(|shrunk| files::json::violation(&shrunk.violation)),
-        known_bugs: failure.violation.known_bugs.clone(),
-        profile: args.profile.name().to_owned(),
-        revision: campaign::REVISION,
-        kafka: args.kafka_argument(),
-        failing_seeds: failure.count,
-        seeds: failure.seeds.clone(),
-        original_seed: failure.earliest,
-        commands_before: shrunk.map_or(unshrunk_count, |shrunk| shrunk.commands_before),
-        commands: shrunk.map_or(unshrunk_count, |shrunk| shrunk.commands),
-        steps: None,
-        repeat_commands: vec![run_command(args, &args.failures.join(name))],
-        signature: args.has_jars().then(|| failure.violation.signature.clone()),
-        likely_causes: args
-            .has_jars()
-            .then(|| failure.violation.likely_causes.clone()),
-        changed_methods: None,
+impl FailureFile {
+    /// The keys that all failures of a campaign share.
+    pub(super) fn of(args: &ExploreArgs) -> Self {
+        FailureFile {
+            version: format_version::CURRENT,
+            profile: args.profile.name().to_owned(),
+            revision: campaign::REVISION,
+            kafka: args.kafka_argument(),
+            ..FailureFile::default()
+        }
     }
 }
 
@@ -415,26 +418,20 @@ impl FailureFolder {
     pub(super) fn document(&self, failure: &DistinctFailure) -> Option<Value> {
         let position = self.failures.iter().position(|member| member == failure)?;
         let earlier = self.existing_folders[position].as_ref();
-        let (folder, written, changed_methods) = match earlier {
-            Some(_) => (earlier, None, None),
-            None => (
-                self.folder.as_ref(),
-                self.written.as_ref(),
-                self.changed_methods.as_ref(),
-            ),
-        };
+        let own = earlier.is_none().then_some(self);
+        let written = own.and_then(|own| own.written.as_ref());
         let entry = json!({
             "id": failure.violation.id,
             "place": failure.violation.normalized_message,
             "seeds": failure.count,
             "symptom": failure.violation.symptom,
             "first_seeds": failure.seeds,
-            "folder": folder.map(|folder| folder.display().to_string()),
+            "folder": earlier.or(self.folder.as_ref()).map(|folder| folder.display().to_string()),
             "existed": self.folder.is_some() && written.is_none(),
             "commands": written.map(|written| written.command_count),
             "known_bugs": failure.violation.known_bugs,
             "grouped_with": (position > 0).then(|| &self.failures[0].violation.id),
-            "changed_methods": changed_methods,
+            "changed_methods": own.map(|own| &own.changed_methods),
         });
         Some(without_empty(entry, &["changed_methods"]))
     }
@@ -454,21 +451,21 @@ impl FailureFolder {
             Some(written) => counted(written.command_count, "command"),
         };
         let repeat = Block::command("repeat", format!("{}  # {note}", run_command(args, folder)));
-        let methods = self
-            .changed_methods
-            .iter()
-            .map(|methods| methods.block(args));
-        Some(methods.chain([repeat]).collect())
+        Some(
+            args.patch_step(self.changed_methods.as_ref())
+                .into_iter()
+                .chain([repeat])
+                .collect(),
+        )
     }
 }
 
 /// The shell command that runs the shrunk scenario in a failure's folder.
 pub(super) fn run_command(args: &ExploreArgs, folder: &Path) -> String {
-    let (file, jars) = (
-        shell::path(folder.join(SHRUNK_NAME)),
-        crate::jars_args::binding_flags(&args.jars()),
-    );
-    let baseline = args.baseline.and_then(jvm::Jars::for_release);
-    let baseline = baseline.map(|jars| format!(" --baseline {}", shell::path(jars.path())));
-    format!("kraftsim run {file}{jars}{}", baseline.unwrap_or_default())
+    let file = shell::path(folder.join(SHRUNK_NAME));
+    let jars = crate::jars_args::binding_flags(&args.jars());
+    let baseline = args
+        .baseline_option()
+        .map_or_default(|option| format!(" {option}"));
+    format!("kraftsim run {file}{jars}{baseline}")
 }

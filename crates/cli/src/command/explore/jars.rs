@@ -1,6 +1,6 @@
 //! Validates the options and reports the results of `explore` when it runs real Kafka jars instead of the model.
 
-use campaign::{Change, ComparedFailure, ProfileKind, Summary};
+use campaign::{Change, ProfileKind, Summary};
 use engine::describe::counted;
 use invariants::Skip;
 use releases::Release;
@@ -11,7 +11,8 @@ use viewer::summary::{Block, Tone};
 
 use super::arguments::ExploreArgs;
 use super::document::seed_counts;
-use super::{changed_lines, comparison, signatures};
+use super::{changed_lines, comparison};
+use crate::accept::is_signature;
 use crate::builds::Builds;
 use crate::command::run::kafka_logs::printable;
 use crate::jars_args;
@@ -58,11 +59,7 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         );
     }
     if !args.has_jars() {
-        if let Some(name) = args
-            .accept
-            .iter()
-            .find(|name| signatures::is_signature(name))
-        {
+        if let Some(name) = args.accept.iter().find(|name| is_signature(name)) {
             return Err(Diagnosis::new(format!("--accept {name} is for jars"))
                 .advice("on the model, accept a known bug"));
         }
@@ -75,29 +72,24 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
             "leave out --new-only, --with, --without and --rule, and compare with --baseline DIR",
         ));
     }
-    let unsupported = [
+    let (option, reason) = if args.profile == ProfileKind::Faults(Profile::Combined) {
+        ("--profile combined", "combined nodes need the model")
+    } else if args.table {
+        ("--table", "it compares modelled releases")
+    } else if args.counting.rules {
+        ("--rules", "it changes the rules of the model")
+    } else if args.counting.resume {
         (
-            args.profile == ProfileKind::Faults(Profile::Combined),
-            "--profile combined",
-            "combined nodes need the model",
-        ),
-        (args.table, "--table", "it compares modelled releases"),
-        (
-            args.counting.rules,
-            "--rules",
-            "it changes the rules of the model",
-        ),
-        (
-            args.counting.resume,
             "--resume",
             "the jars may have changed since the earlier run",
-        ),
-    ];
-    if let Some((_, option, reason)) = unsupported.iter().find(|(is_set, ..)| *is_set) {
-        let error = Diagnosis::new(format!("{option} does not take jars: {reason}"));
-        return Err(error.advice("leave it out, or name a modelled release"));
-    }
-    Ok(())
+        )
+    } else {
+        return Ok(());
+    };
+    Err(
+        Diagnosis::new(format!("{option} does not take jars: {reason}"))
+            .advice("leave it out, or name a modelled release"),
+    )
 }
 
 pub(super) fn seeds_with_real_nodes(summary: &Summary) -> u64 {
@@ -129,10 +121,7 @@ pub(super) fn blocks(args: &ExploreArgs, summary: &Summary) -> Vec<Block> {
             Block::lines(printable(&fault.violation.stack_trace).lines()),
         );
         // A fault that the baseline shares is already listed as such.
-        let is_shared = |failure: &ComparedFailure| {
-            failure.signature == *signature && failure.result == Change::Shared
-        };
-        if summary.compared.iter().any(is_shared) {
+        if comparison::change_of(summary, signature) == Some(Change::Shared) {
             shared.push(warning);
         } else {
             blocks.push(warning.into());

@@ -3,8 +3,6 @@
 mod args;
 mod old;
 
-use std::path::PathBuf;
-
 use campaign::shard::{ShardFile, ShardProblem};
 use campaign::{Ledger, Runner, StopReason};
 use engine::describe::escape_unprintable;
@@ -12,8 +10,8 @@ use files::new_folder::{check_different, check_folder};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 pub use self::args::MergeArgs;
-use super::signatures::is_signature;
 use super::{report, stored_options};
+use crate::accept::is_signature;
 
 fn report_problems(problems: &[ShardProblem], console: &mut Console) -> Result<Exit, CommandError> {
     for problem in problems {
@@ -29,11 +27,10 @@ fn report_problems(problems: &[ShardProblem], console: &mut Console) -> Result<E
 
 /// Runs the command.
 pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let files = merge
-        .files
-        .iter()
-        .map(|path| Ok((path.clone(), ShardFile::read(path)?)));
-    let files: Vec<(PathBuf, ShardFile)> = files.collect::<Result<_, Diagnosis>>()?;
+    let mut files = Vec::new();
+    for path in &merge.files {
+        files.push((path.clone(), ShardFile::read(path)?));
+    }
     crate::accept::resolve(&merge.accept)?;
     check_different(&[("--report", &merge.report), ("--coverage", &merge.coverage)])?;
     crate::report_file::check(merge.report.as_deref())?;

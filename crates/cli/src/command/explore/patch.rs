@@ -1,11 +1,9 @@
 //! Measures which of the differences from the baseline the runs of the patched Kafka builds execute.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
 
 use campaign::{ChangedLine, ChangedLines, Summary};
 use engine::playback::Options;
-use files::scenarios::ScenarioText;
 use jvm::{Jars, PatchCoverage};
 use terminal::Diagnosis;
 
@@ -14,6 +12,7 @@ use super::changed_lines::ExecutedMethods;
 use super::failures::SHRUNK_NAME;
 use super::stored_options::jars_read_error;
 use crate::builds::Builds;
+use crate::command::run::report::unsaved;
 use crate::command::run::run_scenario_without_causes;
 
 fn stored_form(build: usize, coverage: PatchCoverage) -> ChangedLines {
@@ -133,11 +132,7 @@ impl ExploreArgs {
             }
         }
         let _builds = Builds::new(copies.iter().copied());
-        let source = ScenarioText {
-            path: PathBuf::from(SHRUNK_NAME),
-            name: SHRUNK_NAME.to_owned(),
-            text: scenario,
-        };
+        let source = unsaved(SHRUNK_NAME, scenario);
         run_scenario_without_causes(source, &releases, &Options::default()).ok()?;
         let mut methods = BTreeSet::new();
         for copy in copies.into_iter().filter_map(Jars::for_release) {
@@ -150,7 +145,7 @@ impl ExploreArgs {
             let executed = lines.filter(|line| !line.reached.is_empty());
             methods.extend(executed.map(|line| format!("{}.{}", line.class, line.method)));
         }
-        Some(ExecutedMethods(methods))
+        Some(methods)
     }
 
     /// Like [`Self::executed_methods`], for the shrunk scenario in a folder that an earlier search has written.

@@ -3,8 +3,7 @@
 use std::path::Path;
 use std::time::Instant;
 
-use campaign::{Campaign, PathFailure, Replay, Runner, Summary, ViolationRecord};
-use files::format_version;
+use campaign::{Campaign, PathGroup, Replay, Runner, Summary, ViolationRecord};
 use invariants::LoggedFault;
 use serde::Serialize;
 use terminal::Diagnosis;
@@ -56,52 +55,44 @@ pub(super) fn shrink_all(
     summary: &Summary,
     runner: &Runner,
 ) -> Vec<FailedPath> {
-    let no_causes: &[String] = &[];
-    let unexplained = summary
-        .new_paths
-        .iter()
-        .map(|(failure, count)| (Some(failure), no_causes, count.times, count.first_seed));
-    let by_known_cause = summary
-        .failed_for
-        .iter()
-        .map(|(causes, count)| (None, &causes[..], count.times, count.first_seed));
-    let groups: Vec<_> = unexplained.chain(by_known_cause).collect();
+    let groups = summary.path_groups();
     let remaining = (1..=groups.len()).rev();
-    let paths = groups.into_iter().zip(remaining).map(
-        |((failure, causes, seed_count, seed), remaining): ((Option<&PathFailure>, _, _, _), _)| {
-            let is_reduced = args.has_jars() || !causes.is_empty();
-            let budget = if args.writes_failures() {
-                args.shrink_budget(is_reduced)
-            } else {
-                0
-            };
-            let deadline = runner.next_deadline(remaining);
-            let should_stop =
-                || runner.jobs.interrupted() || deadline.is_some_and(|end| Instant::now() >= end);
-            let signature = failure.and_then(|failure| failure.signature.as_deref());
-            let replay = campaign.shrink_path((seed, signature), budget, &should_stop);
-            let likely_causes = failure.map_or(&[][..], |failure| &failure.likely_causes);
-            FailedPath {
-                signature: signature.unwrap_or_default().to_owned(),
-                id: failure
-                    .and_then(|failure| failure.invariant.clone())
-                    .unwrap_or_else(|| NO_INVARIANT.to_owned()),
-                normalized_message: "",
-                seed_count,
-                symptom: failure.and_then(|failure| failure.symptom.clone()),
-                first_seeds: [seed],
-                folder: None,
-                existed: false,
-                commands: None,
-                known_bugs: causes.to_vec(),
-                likely_causes: likely_causes.to_vec(),
-                steps: replay.steps.clone(),
-                cut_short: budget > 0 && should_stop(),
-                changed_methods: None,
-                replay,
-            }
-        },
-    );
+    let paths = groups.into_iter().zip(remaining).map(|(group, remaining)| {
+        let PathGroup {
+            failure,
+            causes,
+            seeds: seed_count,
+            first_seed: seed,
+        } = group;
+        let is_reduced = args.has_jars() || !causes.is_empty();
+        let budget = if args.writes_failures() {
+            args.shrink_budget(is_reduced)
+        } else {
+            0
+        };
+        let deadline = runner.next_deadline(remaining);
+        let should_stop =
+            || runner.jobs.interrupted() || deadline.is_some_and(|end| Instant::now() >= end);
+        let signature = failure.and_then(|failure| failure.signature.as_deref());
+        let replay = campaign.shrink_path((seed, signature), budget, &should_stop);
+        FailedPath {
+            signature: signature.unwrap_or_default().to_owned(),
+            id: group.invariant().unwrap_or(NO_INVARIANT).to_owned(),
+            normalized_message: "",
+            seed_count,
+            symptom: failure.and_then(|failure| failure.symptom.clone()),
+            first_seeds: [seed],
+            folder: None,
+            existed: false,
+            commands: None,
+            known_bugs: causes.to_vec(),
+            likely_causes: failure.map_or_default(|failure| failure.likely_causes.clone()),
+            steps: replay.steps.clone(),
+            cut_short: budget > 0 && should_stop(),
+            changed_methods: None,
+            replay,
+        }
+    });
     paths.collect()
 }
 
@@ -139,12 +130,8 @@ impl FailedPath {
                 .find(|violation| violation.id == self.id)
                 .or(violations.first().filter(|_| self.id != LoggedFault::ID));
             let summary = FailureFile {
-                version: format_version::CURRENT,
                 violation: violation.map(files::json::violation),
                 known_bugs: self.known_bugs.clone(),
-                profile: args.profile.name().to_owned(),
-                revision: campaign::REVISION,
-                kafka: args.kafka_argument(),
                 failing_seeds: self.seed_count,
                 seeds: self.first_seeds.to_vec(),
                 original_seed: seed,
@@ -152,9 +139,8 @@ impl FailedPath {
                 commands,
                 steps: Some(self.steps.clone()),
                 repeat_commands: vec![repeat_command],
-                signature: None,
-                likely_causes: None,
                 changed_methods: self.changed_methods.clone(),
+                ..FailureFile::of(args)
             };
             let original = run_without_causes(&args.for_html(), &original)?;
             write_folder(args, &name, (&original, &shrunk), &summary)?;
@@ -164,12 +150,15 @@ impl FailedPath {
     }
 
     pub(super) fn failure(&self, args: &ExploreArgs, summary: &Summary) -> Failure {
-        let mut decisive = self.replay.decisive.iter();
-        let violation = decisive
-            .clone()
-            .chain(&self.replay.violations)
-            .find(|violation| violation.id == self.id);
-        let violation = violation.or(decisive.next_back().filter(|_| self.id == NO_INVARIANT));
+        let decisive = self.replay.decisive.as_ref();
+        let violation = if self.id == NO_INVARIANT {
+            decisive
+        } else {
+            decisive
+                .into_iter()
+                .chain(&self.replay.violations)
+                .find(|violation| violation.id == self.id)
+        };
         let mut record =
             violation.map_or_default(|violation| ViolationRecord::of(violation, Vec::new()));
         if violation.is_none() {
@@ -202,11 +191,9 @@ impl FailedPath {
         problem
             .blocks
             .push(Block::details("how each path ended", lines));
-        problem.blocks.extend(
-            self.changed_methods
-                .iter()
-                .map(|methods| methods.block(args)),
-        );
+        problem
+            .blocks
+            .extend(args.patch_step(self.changed_methods.as_ref()));
         let seed_command = args.repeat_command(self.replay.seed);
         problem.blocks.push(Block::command(
             "repeat",

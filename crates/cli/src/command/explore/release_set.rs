@@ -35,8 +35,7 @@ impl fmt::Display for ReleaseSet {
                 format!("{PREFIX}{}", jars.path().display())
             })
         };
-        let names: Vec<String> = self.0.iter().map(name).collect();
-        f.write_str(&names.join(","))
+        f.write_str(&itertools::join(self.0.iter().map(name), ","))
     }
 }
 
@@ -45,7 +44,9 @@ impl FromStr for ReleaseSet {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let names = text.split(',').map(str::trim);
-        let releases = names.map(crate::builds::parse_release);
-        releases.collect::<Result<_, _>>().map(ReleaseSet)
+        names
+            .map(crate::builds::parse_release)
+            .collect::<Result<_, _>>()
+            .map(ReleaseSet)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use campaign::{ForeignSearch, ResultCounts, Runner, SeedResult, Summary, ViolationRecord};
+use campaign::{ForeignSearch, Runner, SeedResult, Summary, ViolationRecord};
 use engine::describe::{counted, escape_unprintable};
 use engine::judge::RunResult;
 use indicatif::ProgressBar;
@@ -10,7 +10,7 @@ use itertools::join;
 use terminal::{Console, progress_bar};
 
 use super::arguments::ExploreArgs;
-use super::meaning::meaning;
+use super::meaning::{NO_INVARIANT, meaning};
 
 /// Creates the progress bar. If the campaign can stop early, only the number of completed seeds is shown.
 pub(super) fn progress(runner: &Runner, seed_count: u64) -> ProgressBar {
@@ -26,7 +26,7 @@ pub(super) fn advance(progress: &ProgressBar, result: &SeedResult, summary_so_fa
     progress.inc(1);
     if result.result() != RunResult::Passed && !result.is_pending() {
         let mut results = summary_so_far.results;
-        results.merge([result.result()].into_iter().collect());
+        results.add(result.result(), 1);
         let (known_bug, failed) = (results.known_bug, results.failed);
         progress.set_message(format!("{known_bug} hit a known bug, {failed} failed"));
     }
@@ -69,15 +69,8 @@ fn new_failures(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
     let failures = path
         .new_failure
         .iter()
-        .filter(|failure| summary_so_far.new_paths.times(failure) == 0);
-    let failures = failures.map(|failure| {
-        describe(
-            failure
-                .invariant
-                .as_deref()
-                .unwrap_or(super::meaning::NO_INVARIANT),
-        )
-    });
+        .filter(|failure| summary_so_far.new_paths.times(failure) == 0)
+        .map(|failure| describe(failure.invariant.as_deref().unwrap_or(NO_INVARIANT)));
     let causes = path.causes.iter().filter(|cause| {
         args.is_verbose() && !args.new_only && summary_so_far.causes.times(cause) == 0
     });
@@ -120,12 +113,11 @@ pub(super) fn note_foreign_search(console: &mut Console, search: &ForeignSearch)
     )
 }
 
-/// The number of runs with each result. `failing` runs give the exit status 1, which the text mentions if some hit only known bugs.
-pub(crate) fn describe_counts(results: ResultCounts, failing: u64) -> String {
-    let text = results.to_string();
-    if failing > results.failed {
-        format!("{text}; {failing} not accepted")
+/// The number of seeds with each result, and how many give the exit status 1, if some of those hit only known bugs.
+pub(super) fn describe_counts(summary: &Summary) -> String {
+    if summary.failed > summary.results.failed {
+        format!("{}; {} not accepted", summary.results, summary.failed)
     } else {
-        text
+        summary.results.to_string()
     }
 }

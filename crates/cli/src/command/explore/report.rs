@@ -60,10 +60,10 @@ pub(super) fn conclude(
         })
         .and_then(|()| failures::write_all(args, campaign, summary, runner));
     args.check_jars()?;
-    let all_folders_written = |folders: &Vec<FailureFolder>| {
+    let are_written = |folders: &Vec<FailureFolder>| {
         !args.writes_failures() || folders.iter().all(FailureFolder::has_folder)
     };
-    let ledger_result = ledger.finish(folders.as_ref().is_ok_and(all_folders_written));
+    let ledger_result = ledger.finish(folders.as_ref().is_ok_and(are_written));
     let mut batch = args.batch(summary, stop_reason);
     batch.merge(earlier.0.without_examples());
     let findings = Findings {
@@ -183,9 +183,9 @@ fn json_results(findings: &Findings<'_>) -> Value {
     });
     let failures = json!({
         "failed_earlier": findings.earlier_failures,
-        "other_revisions": ledger.resume_file().foreign_searches(),
+        "other_revisions": ledger.resume_file.foreign_searches(),
         "distinct": distinct,
-        "coverage": coverage::document(summary, ledger.coverage_targets()),
+        "coverage": coverage::document(summary, &ledger.coverage_targets),
     });
     let (checks, jars) = (document::checks(summary), jars::document(args, summary));
     joined([results, bugs, checks, jars, failures])

@@ -3,7 +3,7 @@
 use campaign::{Control, Summary};
 use engine::describe::counted;
 use search::explore::NOT_AS_FORMATTED;
-use terminal::{CommandError, Console, Diagnosis, Layout, Style};
+use terminal::{Console, Diagnosis, Layout, Style};
 use viewer::summary::Block;
 
 use super::arguments::ExploreArgs;
@@ -31,7 +31,7 @@ pub(super) fn warn(
     args: &ExploreArgs,
     summary: &Summary,
     console: &mut Console,
-) -> Result<(), CommandError> {
+) -> std::io::Result<()> {
     // The text has these warnings in its summary.
     if args.output.is_json() {
         write!(
@@ -46,11 +46,7 @@ pub(super) fn warn(
     // The first line of the result names injected bugs too.
     let mut rules = summary.without_effect.clone();
     rules.retain(|id| id.parse::<releases::RuleChange>().is_ok());
-    Ok(outcomes::warn_unused_rules(
-        console,
-        &rules,
-        "every seed is",
-    )?)
+    outcomes::warn_unused_rules(console, &rules, "every seed is")
 }
 
 impl ExploreArgs {

@@ -45,24 +45,22 @@ fn open_or_create(
     if existing.is_of_other_revision() {
         return Err(other_revision_error(&existing, path));
     }
-    let difference = existing
-        .difference(&new_file)
-        .or_else(|| (existing.shard != shard).then(|| format!("shard {}", existing.shard)));
-    match difference.or_else(|| {
-        (!existing.matches_current_build(campaign)).then(|| "runs of another build".to_owned())
-    }) {
-        None => Ok(existing),
-        Some(difference) => Err(Diagnosis::new("this file belongs to another shard")
-            .at(path.display().to_string())
-            .found(difference)
-            .advice(advice)),
-    }
+    let difference = match existing.difference(&new_file) {
+        Some(difference) => difference,
+        None if existing.shard != shard => format!("shard {}", existing.shard),
+        None if !existing.matches_current_build(campaign) => "runs of another build".to_owned(),
+        None => return Ok(existing),
+    };
+    Err(Diagnosis::new("this file belongs to another shard")
+        .at(path.display().to_string())
+        .found(difference)
+        .advice(advice))
 }
 
 fn other_revision_error(file: &ShardFile, path: &Path) -> Diagnosis {
     let (summary, writer) = (&file.summary, file.writer());
     let ran = counted(summary.seed_count(), "seed");
-    let counts = render::describe_counts(summary.results, summary.failed);
+    let counts = render::describe_counts(summary);
     Diagnosis::new(format!(
         "kraftsim {writer} began this shard, and its seeds have other runs in this kraftsim"
     ))
@@ -114,7 +112,7 @@ pub(super) fn run(
     });
     progress.finish_and_clear();
     let file = save(&summary)?;
-    let (range, failed) = (shard.seed_range(args.seeds), file.summary.failed);
+    let range = shard.seed_range(args.seeds);
     let is_finished = file.remaining_seeds().is_none();
     // Only `merge` can tell whether a change had an effect. An unfinished shard is incomplete even if seeds failed, so that a scheduler
     // reruns it.
@@ -122,7 +120,7 @@ pub(super) fn run(
     if is_finished {
         batch = file.summary.batch().without_examples();
         batch.doubts.clear();
-        batch.add_many((), RunKind::default(), file.pending().len() as u64);
+        batch.add_many((), RunKind::default(), file.summary.pending.len() as u64);
     }
     batch.is_incomplete = !is_finished;
     let ran = format!(
@@ -137,7 +135,7 @@ pub(super) fn run(
             format!("{ran}, which `kraftsim merge` compares with the baseline"),
         )
     } else {
-        let counts = render::describe_counts(file.summary.results, failed);
+        let counts = render::describe_counts(&file.summary);
         headline(&batch, format!("{ran}: {counts}"))
     };
     let next = if is_finished {

@@ -1,20 +1,15 @@
 //! Lists the stored topic configs that the new release of an upgrade rejects or drops. The list comes from the release tables, so it
 //! does not depend on the paths that ran.
 
-use itertools::join;
-use releases::Severity::{Low, Medium};
-use releases::with_commands;
-use releases::{KnownBug, Release};
+use releases::Release;
 use serde::Serialize;
-use upgrade::{ConfigFate, Occasion, endangered_configs};
-
-use super::precaution::Action;
+use upgrade::{ConfigFate, endangered_configs};
 
 #[derive(PartialEq, Serialize)]
 pub(super) struct StoredConfigRow {
     key: &'static str,
     /// `rejected`, `dropped` or `blocks-changes`.
-    fate: &'static str,
+    pub(super) fate: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
     minimum: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -51,7 +46,7 @@ impl StoredConfigRow {
         rows
     }
 
-    fn subject(&self) -> String {
+    pub(super) fn subject(&self) -> String {
         match self.kind {
             ConfigFate::RejectedBelow(minimum) => format!("{} below {minimum}", self.key),
             ConfigFate::RejectedAbove(maximum) => format!("{} above {maximum}", self.key),
@@ -59,45 +54,4 @@ impl StoredConfigRow {
             _ => self.key.to_owned(),
         }
     }
-}
-
-const REMOVE: &str = with_commands!(
-    "Delete the topic configs at risk with `{}`.",
-    DeleteTopicConfig
-);
-
-/// What to do about the configs before the roll: one action for each fate.
-pub(super) fn actions(rows: &[StoredConfigRow]) -> Vec<Action> {
-    let action = |fate: &str, severity, risk: &str, step, names: &[&'static str]| {
-        let rows = rows.iter().filter(|row| row.fate == fate);
-        let subjects = join(rows.map(StoredConfigRow::subject), " or ");
-        (!subjects.is_empty()).then(|| Action {
-            occasion: Occasion::BeforeRoll,
-            severity,
-            risk: format!("{risk} {subjects}."),
-            step,
-            names: names.to_vec(),
-        })
-    };
-    let (no_start, bug) = ("No broker starts if a topic has", KnownBug::KAFKA_19851.id);
-    let refusal = "Config changes are refused for a topic that has";
-    let ignored = "The new release ignores a topic's";
-    let actions = [
-        action(
-            "rejected",
-            Medium,
-            no_start,
-            REMOVE,
-            &["stored-config-rejected"],
-        ),
-        action("blocks-changes", Low, refusal, REMOVE, &[bug]),
-        action(
-            "dropped",
-            Low,
-            ignored,
-            "Stop relying on removed topic configs.",
-            &[],
-        ),
-    ];
-    actions.into_iter().flatten().collect()
 }

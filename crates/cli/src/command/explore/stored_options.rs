@@ -47,9 +47,9 @@ pub(super) fn encode_options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
         }
         Some(lists) => [from, to] = [lists.0, lists.1].map(|list| Some(vec![list.to_string()])),
         None if args.kafka.is_empty() => {}
-        None => kafka = stored_names(args.kafka.iter().flat_map(|set| &set.0))?,
+        None => kafka = stored_names(&args.kafka_releases())?,
     }
-    let baseline = args.baseline.map(|jars| stored_names([&jars]));
+    let baseline = args.baseline.map(|jars| stored_names(&[jars]));
     Ok(json!({
         "profile": name.trim_start_matches("./"),
         "profile-file": text,
@@ -78,20 +78,16 @@ struct StoredCommand {
 /// Restores the arguments of the whole campaign from a shard file. Only the options that [`encode_options`] stores are read.
 pub(super) fn decode_args(file: &ShardFile, builds: &[Release]) -> Result<ExploreArgs, String> {
     let options = &file.options;
-    let flags = BOOLEAN_OPTIONS
-        .iter()
-        .filter(|flag| options[flag] == true)
-        .map(|flag| format!("--{flag}"));
-    let values = VALUE_OPTIONS.iter().flat_map(|key| {
-        let values = options[key].as_array().into_iter().flatten();
-        values.map(move |value| {
+    let mut command_line = vec!["explore".to_owned()];
+    for flag in BOOLEAN_OPTIONS.iter().filter(|flag| options[flag] == true) {
+        command_line.push(format!("--{flag}"));
+    }
+    for key in VALUE_OPTIONS {
+        for value in options[key].as_array().into_iter().flatten() {
             let value = digests_to_paths(key, value.as_str().unwrap_or_default(), builds)?;
-            Ok(format!("--{key}={value}"))
-        })
-    });
-    let command_line = std::iter::once("explore".to_owned())
-        .chain(flags)
-        .chain(values.collect::<Result<Vec<_>, String>>()?);
+            command_line.push(format!("--{key}={value}"));
+        }
+    }
     let mut args = StoredCommand::try_parse_from(command_line)
         .map_err(|error| error.to_string().lines().take(1).collect::<String>())?
         .args;
@@ -112,20 +108,18 @@ pub(super) fn jars_read_error(jars: &Jars, error: &DriverError) -> Diagnosis {
 }
 
 /// A single option value: the comma-separated release names, with a digest in place of each class path.
-fn stored_names<'a>(
-    releases: impl IntoIterator<Item = &'a Release>,
-) -> Result<Vec<String>, Diagnosis> {
-    let names = releases
-        .into_iter()
-        .map(|release| match Jars::for_release(*release) {
-            Some(jars) => Ok(format!(
+fn stored_names(releases: &[Release]) -> Result<Vec<String>, Diagnosis> {
+    let mut names = Vec::new();
+    for release in releases {
+        names.push(match Jars::for_release(*release) {
+            Some(jars) => format!(
                 "{PREFIX}{}",
                 jars.digest()
                     .map_err(|error| jars_read_error(jars, &error))?
-            )),
-            None => Ok(release.to_string()),
+            ),
+            None => release.to_string(),
         });
-    let names: Vec<String> = names.collect::<Result<_, Diagnosis>>()?;
+    }
     Ok(vec![names.join(",")])
 }
 

@@ -7,7 +7,6 @@ use campaign::{Campaign, Runner, StopReason, Summary};
 use engine::describe::counted;
 use engine::judge::Batch;
 use itertools::iproduct;
-use releases::Release;
 use search::explore::{QuorumKind, Situation};
 use serde_json::{Value, json};
 use terminal::{CommandError, Console, Exit};
@@ -19,7 +18,7 @@ use super::release_set::ReleaseSet;
 use super::render;
 use super::verdict::{Entry, Failure, accepted_blocks, failure_blocks};
 use crate::command::outcomes::describe_unused;
-use crate::output::strings;
+use crate::output::{release_names, strings};
 use crate::verdict::{CommandOutcome, headline};
 
 const DEFAULT_VOTER_COUNTS: [u64; 2] = [3, 5];
@@ -83,21 +82,20 @@ pub(super) fn run(
         .give(console, &verdict, || document(args, &rows, &total, elapsed))
 }
 
+fn selected_or<T: Clone>(selected: &[T], default: &[T]) -> Vec<T> {
+    if selected.is_empty() {
+        default
+    } else {
+        selected
+    }
+    .to_vec()
+}
+
 fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
-    let sets = match args.kafka.as_slice() {
-        [] => ReleaseSet::table_defaults(),
-        selected => selected.to_vec(),
-    };
-    let voters = args
-        .voters
-        .map_or(DEFAULT_VOTER_COUNTS.to_vec(), |count| vec![count]);
-    let quorums = args
-        .quorum
-        .map_or(QuorumKind::ALL.to_vec(), |kind| vec![kind]);
-    let situations = match args.situations.as_slice() {
-        [] => Situation::ALL.to_vec(),
-        selected => selected.to_vec(),
-    };
+    let sets = selected_or(&args.kafka, &ReleaseSet::table_defaults());
+    let voters = selected_or(args.voters.as_slice(), &DEFAULT_VOTER_COUNTS);
+    let quorums = selected_or(args.quorum.as_slice(), &QuorumKind::ALL);
+    let situations = selected_or(&args.situations, &Situation::ALL);
     let mut cells = Vec::new();
     for (releases, voters, quorum, situation) in iproduct!(sets, voters, quorums, situations) {
         let args = ExploreArgs {
@@ -127,9 +125,12 @@ struct Total {
     failed: u64,
 }
 
+fn sum(rows: &[Row], field: fn(&Summary) -> u64) -> u64 {
+    rows.iter().map(|row| field(&row.summary)).sum()
+}
+
 impl Total {
     fn new(args: &ExploreArgs, rows: &[Row], planned_cells: usize) -> Self {
-        let sum = |field: fn(&Summary) -> u64| rows.iter().map(|row| field(&row.summary)).sum();
         let mut batch = Batch::default();
         for row in rows {
             // The last cell knows which changes have had no effect in any cell.
@@ -140,8 +141,8 @@ impl Total {
         Total {
             batch,
             planned_cells,
-            seed_count: sum(Summary::seed_count),
-            failed: sum(|summary| summary.failed),
+            seed_count: sum(rows, Summary::seed_count),
+            failed: sum(rows, |summary| summary.failed),
         }
     }
 }
@@ -166,8 +167,7 @@ fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> viewer::summary::S
         rows.last()
             .and_then(|row| describe_unused(&row.summary.without_effect)),
     );
-    let (problems, named) =
-        failure_blocks(failures(args, rows), |_| false, (false, |_: &mut _| {}));
+    let (problems, named) = failure_blocks(failures(args, rows), |_| false, false, |_| {});
     let mut bugs = BTreeMap::new();
     for Row { cell, summary, .. } in rows {
         for (name, count) in summary.excused.iter() {
@@ -175,9 +175,10 @@ fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> viewer::summary::S
             bugs.entry(name).or_insert(first).0 += count.times;
         }
     }
-    let bugs = bugs.into_iter().filter(|(name, _)| !named.contains(name));
-    let bugs =
-        bugs.map(|(name, (seeds, command))| Entry::of_bug("accepted bug", name, seeds, command));
+    let bugs = bugs
+        .into_iter()
+        .filter(|(name, _)| !named.contains(name))
+        .map(|(name, (seeds, command))| Entry::of_bug("accepted bug", name, seeds, command));
     let ran = rows.iter().filter(|row| row.summary.seed_count() > 0);
     let cells = ran.map(|Row { cell, summary, .. }| {
         let setup = [cell.args.kafka_argument(), cell.voters.to_string()];
@@ -234,7 +235,7 @@ fn document(args: &ExploreArgs, rows: &[Row], total: &Total, elapsed: Duration) 
             })
         });
         json!({
-            "kafka": cell.args.kafka_releases().into_iter().map(Release::name).collect::<Value>(),
+            "kafka": release_names(&cell.args.kafka_releases()),
             "voters": cell.voters,
             "quorum": cell.quorum.name(),
             "situation": cell.situation.name(),
@@ -256,8 +257,8 @@ fn document(args: &ExploreArgs, rows: &[Row], total: &Total, elapsed: Duration) 
         "cells": cells.collect::<Value>(),
         "ran": total.seed_count,
         "failed": total.failed,
-        "events": rows.iter().map(|row| row.summary.events).sum::<u64>(),
-        "simulated_us": rows.iter().map(|row| row.summary.simulated_us).sum::<u64>(),
+        "events": sum(rows, |summary| summary.events),
+        "simulated_us": sum(rows, |summary| summary.simulated_us),
         "took_ms": elapsed.as_millis() as u64,
         "interrupted": rows.iter().any(|row| row.stop_reason == StopReason::Interrupted),
     })

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use campaign::{Campaign, StopReason, Summary};
 use itertools::join;
-use releases::Release;
 use serde_json::{Value, json};
 use terminal::Diagnosis;
 use viewer::summary::Table;
@@ -13,10 +12,9 @@ use super::arguments::ExploreArgs;
 use super::as_scenario::run_as_scenario;
 use super::document::extent;
 use super::path_failures::FailedPath;
-use super::upgrade_args::ReleaseList;
 use super::upgrade_table::{FaultCounts, UpgradeTable, hazards};
 use crate::command::run::report::RunReport;
-use crate::output::joined;
+use crate::output::{joined, release_names};
 
 /// How the unsupported steps have ended; empty if no path has completed one.
 pub(super) fn outcome_table(summary: &Summary) -> viewer::summary::Summary {
@@ -90,9 +88,11 @@ pub(super) fn document(args: &ExploreArgs, summary: &Summary, stop_reason: StopR
                 "first_seed": count.first_seed,
             })
         });
-    let names = |list: ReleaseList| list.0.into_iter().map(Release::name).collect::<Value>();
-    let lists = args.upgrade.sources_and_targets();
-    let (from, to) = lists.map(|(from, to)| (names(from), names(to))).unzip();
+    let (from, to) = args
+        .upgrade
+        .sources_and_targets()
+        .map(|(from, to)| (release_names(&from.0), release_names(&to.0)))
+        .unzip();
     let results = json!({
         "failed": summary.failed,
         "new": summary.new,

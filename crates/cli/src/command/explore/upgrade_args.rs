@@ -60,18 +60,17 @@ impl UpgradeArgs {
             return Vec::new();
         };
         let (sources, targets): (Vec<_>, Vec<_>) = self.pairs(quorum).into_iter().unzip();
-        let lists = [("from", from.0, sources), ("to", to.0, targets)].into_iter();
-        let lines = lists
-            .filter(|(_, requested, _)| *requested != Generator::all_releases())
-            .flat_map(|(option, requested, used)| {
-                let unused = requested
-                    .into_iter()
-                    .filter(move |release| !used.contains(release));
-                unused.map(move |release| {
-                    format!("not tested: these options allow no upgrade {option} {release}")
-                })
-            });
-        lines.collect()
+        let mut notes = Vec::new();
+        for (option, requested, used) in [("from", from.0, sources), ("to", to.0, targets)] {
+            if requested != Generator::all_releases() {
+                for release in requested.iter().filter(|release| !used.contains(release)) {
+                    notes.push(format!(
+                        "not tested: these options allow no upgrade {option} {release}"
+                    ));
+                }
+            }
+        }
+        notes
     }
 
     /// `--from` and `--to` with their defaults applied; `None` if neither is given.
@@ -96,7 +95,7 @@ impl ReleaseList {
             if name.eq_ignore_ascii_case(ANY) {
                 releases.extend(Generator::all_releases());
             } else {
-                releases.extend(name.parse::<ReleaseSet>()?.0);
+                releases.push(crate::builds::parse_release(name)?);
             }
         }
         Ok(ReleaseList(releases))

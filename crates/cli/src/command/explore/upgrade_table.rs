@@ -14,9 +14,9 @@ use super::stored_configs::StoredConfigRow;
 
 #[derive(Serialize)]
 pub(super) struct UpgradeTable {
-    pub(super) passed_count: u64,
+    passed_count: u64,
     /// The number of upgrade paths whose failures all have known causes.
-    pub(super) hazard_count: u64,
+    hazard_count: u64,
     pub(super) hazards: Vec<HazardRow>,
     rollbacks: Vec<RollbackRow>,
     /// The last standard stage up to which rollbacks were supported, never failed, and mostly passed; `None` if there is none.
@@ -26,7 +26,7 @@ pub(super) struct UpgradeTable {
     /// The number of paths in which the format of a later node ended the rollbacks.
     newer_format: u64,
     /// The number of paths whose upgrade came before or during the first activation.
-    pub(super) early_upgrades: u64,
+    early_upgrades: u64,
     pub(super) stored_configs: Vec<StoredConfigRow>,
     /// The hazards whose paths were run again with the precautions, each with the number of these runs that still hit it.
     pub(super) with_precautions: BTreeMap<String, u64>,
@@ -135,19 +135,20 @@ impl UpgradeTable {
         let pairs = args.upgrade.pairs(args.quorum);
         let is_unseen = |hazard: &Hazard| hazards(summary).all(|(seen, _)| seen != *hazard);
         let side_effects = Hazard::side_effects(&pairs).into_iter().filter(is_unseen);
-        let hazards =
-            hazards(summary).map(|(hazard, count)| (hazard, count.times, count.first_seed));
-        let hazards = hazards.chain(side_effects.map(|hazard| (hazard, 0, args.seeds.from)));
-        let hazards = hazards.map(|(hazard, paths, first_seed)| HazardRow {
-            name: hazard.name,
-            paths,
-            first_seed,
-            precondition: hazard.precondition,
-            workaround: hazard.workaround,
-            occasion: Occasion::of(hazard.name).name(),
-            of_upgrade: hazard.is_of_upgrade(&pairs),
-        });
-        let mut hazards: Vec<_> = hazards.collect();
+        let hazards = hazards(summary)
+            .map(|(hazard, count)| (hazard, count.times, count.first_seed))
+            .chain(side_effects.map(|hazard| (hazard, 0, args.seeds.from)));
+        let mut hazards: Vec<_> = hazards
+            .map(|(hazard, paths, first_seed)| HazardRow {
+                name: hazard.name,
+                paths,
+                first_seed,
+                precondition: hazard.precondition,
+                workaround: hazard.workaround,
+                occasion: Occasion::of(hazard.name).name(),
+                of_upgrade: hazard.is_of_upgrade(&pairs),
+            })
+            .collect();
         hazards.sort_by_key(|row| Reverse((row.of_upgrade, row.paths)));
         let rollbacks: Vec<_> = Stage::ALL
             .iter()
@@ -158,28 +159,26 @@ impl UpgradeTable {
             .filter(|row| row.is_standard_stage() && row.total() > 0);
         let reversible_rows = tested_rows
             .take_while(|row| row.failed + row.unsupported == 0 && row.passed > row.known_hazard);
-        let events = || summary.path_events.iter();
-        let remaining = events().filter_map(|(event, _)| match event {
+        let events = &summary.path_events;
+        let remaining = events.iter().filter_map(|(event, _)| match event {
             PathEvent::Retried(name) | PathEvent::Remains(name) => Some((
                 name.clone(),
-                summary.path_events.times(&PathEvent::Remains(name.clone())),
+                events.times(&PathEvent::Remains(name.clone())),
             )),
             _ => None,
         });
-        let passed_count = summary.ends.times(&PathOutcome::Completed);
         UpgradeTable {
-            passed_count,
+            passed_count: summary.ends.times(&PathOutcome::Completed),
             hazard_count: summary.results.known_bug,
             hazards,
             last_reversible_step: reversible_rows.last().map(|row| row.stage_name),
             rollbacks,
-            made_dynamic: summary.path_events.times(&PathEvent::MadeDynamic),
-            newer_format: summary.path_events.times(&PathEvent::NewerFormat),
-            early_upgrades: summary.path_events.times(&PathEvent::EarlyUpgrade),
+            made_dynamic: events.times(&PathEvent::MadeDynamic),
+            newer_format: events.times(&PathEvent::NewerFormat),
+            early_upgrades: events.times(&PathEvent::EarlyUpgrade),
             stored_configs: StoredConfigRow::all(&pairs),
             with_precautions: remaining.collect(),
-            failed_retries: events()
-                .find_map(|(event, count)| (*event == PathEvent::RetryFails).then_some(count)),
+            failed_retries: events.get(&PathEvent::RetryFails),
         }
     }
 
@@ -190,24 +189,25 @@ impl UpgradeTable {
         let is_limited = self.newer_format > 0 || rows().any(|row| row.unsupported > 0);
         // By default, the storage tool formats with the level that a finalization would set.
         let limit = format!("until you finalize, upgrade a feature, or format a disk with {to}");
-        let failed = rows().filter(|row| row.failed > 0).map(RollbackRow::label);
-        let text = match (last.map(|row| row.stage), join(failed, " or ")) {
-            (_, failed) if failed.is_empty() && has_failed => {
+        let failed = join(
+            rows().filter(|row| row.failed > 0).map(RollbackRow::label),
+            " or ",
+        );
+        let text = match last.map(|row| row.stage) {
+            _ if !failed.is_empty() => {
+                format!("Do not count on a rollback after {failed}: it has failed.")
+            }
+            _ if has_failed => {
                 "Do not count on this upgrade or on a rollback until the failures are resolved."
                     .to_owned()
             }
-            (Some(Stage::Finalization), failed) if failed.is_empty() && !is_limited => {
+            Some(Stage::Finalization) if !is_limited => {
                 "You can roll back at any step, even after finalizing.".to_owned()
             }
-            (Some(Stage::Roll | Stage::Finalization), failed) if failed.is_empty() => {
-                format!("You can roll back {limit}.")
-            }
-            (_, failed) if failed.is_empty() => {
-                format!(
-                    "Kafka allows a rollback {limit}, but too few of these paths confirm it: run more seeds."
-                )
-            }
-            (_, failed) => format!("Do not count on a rollback after {failed}: it has failed."),
+            Some(Stage::Roll | Stage::Finalization) => format!("You can roll back {limit}."),
+            _ => format!(
+                "Kafka allows a rollback {limit}, but too few of these paths confirm it: run more seeds."
+            ),
         };
         Block::Text(Some(Tone::Strong), text)
     }

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use campaign::{FailureGroup, Summary, ViolationRecord};
+use campaign::{Change, FailureGroup, Summary, ViolationRecord};
 use determinism::Time;
 use engine::describe::counted;
 use invariants::LoggedFault;
@@ -43,20 +43,21 @@ fn origin_of(
     let likely = comparison::describe_likely_causes(&first.likely_causes);
     let injected = &args.overrides.injected_bugs;
     let is_injected = |name: &String| injected.contains(&name.as_str());
-    let (origin, text) = if comparison::is_consequence(summary, &first.signature) {
-        (Some("consequence"), "seen only after an introduced failure")
-    } else if args.baseline.is_some() {
-        (Some("introduced"), "the patch")
-    } else if !first.known_bugs.is_empty() {
-        let has_injected = first.known_bugs.iter().any(is_injected);
-        return (has_injected.then_some("injected bug"), None);
-    } else if args.has_jars() {
-        let unknown = "it may be a known bug, which --baseline would show";
-        (Some("on real nodes"), likely.as_deref().unwrap_or(unknown))
-    } else {
-        let documented = invariants::documented_exit_named(first.exit.as_deref().unwrap_or(""));
-        return (None, documented.map(str::to_owned));
-    };
+    let (origin, text) =
+        if comparison::change_of(summary, &first.signature) == Some(Change::Consequence) {
+            (Some("consequence"), "seen only after an introduced failure")
+        } else if args.baseline.is_some() {
+            (Some("introduced"), "the patch")
+        } else if !first.known_bugs.is_empty() {
+            let has_injected = first.known_bugs.iter().any(is_injected);
+            return (has_injected.then_some("injected bug"), None);
+        } else if args.has_jars() {
+            let unknown = "it may be a known bug, which --baseline would show";
+            (Some("on real nodes"), likely.as_deref().unwrap_or(unknown))
+        } else {
+            let documented = invariants::documented_exit_named(first.exit.as_deref().unwrap_or(""));
+            return (None, documented.map(str::to_owned));
+        };
     (origin, Some(text.to_owned()))
 }
 
@@ -151,7 +152,8 @@ impl Failure {
 pub(super) fn failure_blocks(
     mut failures: Vec<Failure>,
     is_listed_later: impl Fn(&String) -> bool,
-    (shows_all, try_remedies): (bool, impl Fn(&mut Failure)),
+    shows_all: bool,
+    try_remedies: impl Fn(&mut Failure),
 ) -> (Vec<Block>, Vec<String>) {
     failures.sort_by_key(|failure| (failure.is_known(), failure.problem.rank()));
     let (mut entries, mut named, mut omitted) = (Vec::new(), Vec::new(), Vec::new());
@@ -229,7 +231,8 @@ impl Entry {
 
     /// The name, which opens the run in a report.
     pub(super) fn cell(&self) -> Cell {
-        let runs = self.section.run.into_iter();
-        runs.fold(Cell::from(&self.name), Cell::opening)
+        let mut cell = Cell::from(&self.name);
+        cell.run = self.section.run;
+        cell
     }
 }

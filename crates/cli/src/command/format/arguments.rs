@@ -244,9 +244,9 @@ impl Parser {
             }
             let content = read_referenced_file(&file);
             self.bytes_read += content.as_ref().map_or(0, Vec::len);
-            let content = content.filter(|_| self.bytes_read <= MAX_ARG_FILE_BYTES);
-            let content =
-                content.ok_or_else(|| format!("Could not read arguments from file '{file}'"))?;
+            let content = content
+                .filter(|_| self.bytes_read <= MAX_ARG_FILE_BYTES)
+                .ok_or_else(|| format!("Could not read arguments from file '{file}'"))?;
             self.remaining.pop_front();
             let content = String::from_utf8_lossy(&content)
                 .replace("\r\n", "\n")

@@ -20,10 +20,10 @@ use crate::verdict::headline;
 
 /// Everything but the tables, which a report shows as grids.
 pub(super) fn answer(matrix: &Matrix, batch: &Batch) -> Summary {
-    let lossy = matrix
+    let lossy: Vec<&Cell> = matrix
         .cells()
-        .filter(|cell| cell.outcome.loses_formatted_records);
-    let lossy: Vec<&Cell> = lossy.collect();
+        .filter(|cell| cell.outcome.loses_formatted_records)
+        .collect();
     let mut summary = status(lossy.len(), batch);
     summary.extend(loss_steps(matrix, &lossy));
     summary.extend(inactive_step(matrix));
@@ -31,8 +31,9 @@ pub(super) fn answer(matrix: &Matrix, batch: &Batch) -> Summary {
     summary.extend(problems(matrix).iter().map(ProblemDescription::summary));
     summary.extend(acceptance_steps(&batch.known_bugs()));
     let counts = batch.results().to_string();
-    let lines = std::iter::once(counts).chain(matrix.violation_counts());
-    let lines = lines.chain(matrix.failures());
+    let lines = std::iter::once(counts)
+        .chain(matrix.violation_counts())
+        .chain(matrix.failures());
     summary.with(Block::details(
         "the results of the checks",
         lines.map(Block::text),
@@ -132,9 +133,9 @@ fn problems(matrix: &Matrix) -> Vec<ProblemDescription> {
     }
     let examples = groups.into_values().filter_map(|group| {
         let meanings: Vec<&str> = group.iter().map(|(_, problem)| problem.meaning()).collect();
-        let examples = group.into_iter();
-        let (cell, mut problem) =
-            examples.min_by_key(|(verdict, _)| !verdict.cell.outcome.loses_formatted_records)?;
+        let (cell, mut problem) = group
+            .into_iter()
+            .min_by_key(|(verdict, _)| !verdict.cell.outcome.loses_formatted_records)?;
         let same = meanings
             .iter()
             .filter(|other| **other == problem.meaning())

@@ -135,9 +135,8 @@ fn has_transaction(disk: &SimDisk) -> bool {
         let batches = read_batches(segment.name, &content, 0).map_while(Result::ok);
         batches.filter(|batch| !batch.is_control()).any(|batch| {
             let data = batch.records().filter_map(Result::ok);
-            let mut decoded =
-                data.filter_map(|view| VersionedRecord::decode(view.value.as_deref()?).ok());
-            decoded.any(|entry| matches!(entry.record, MetadataRecord::BeginTransaction(_)))
+            data.filter_map(|view| VersionedRecord::decode(view.value.as_deref()?).ok())
+                .any(|entry| matches!(entry.record, MetadataRecord::BeginTransaction(_)))
         })
     })
 }

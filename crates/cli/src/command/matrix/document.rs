@@ -1,4 +1,6 @@
-//! The matrix as a JSON document, with one object for each cell.
+//! The matrix as a JSON document with one object for each cell, and as comma-separated values.
+
+use std::io;
 
 use serde_json::{Value, json};
 
@@ -18,6 +20,33 @@ pub(super) fn document(matrix: &Matrix, jars: Option<&JarsCaveats>) -> Value {
     ])
 }
 
+/// Has the values of the JSON, apart from those of the checks.
+pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
+    let keys =
+        "quorum,server,outcome,bootstrap_source,bootstrap_records,write,metadata_version,refusal"
+            .split(',');
+    let mut writer = csv::Writer::from_writer(out);
+    writer.write_record(["table", "row"].into_iter().chain(keys.clone()))?;
+    for cell in matrix.verdicts.iter().map(cell_document) {
+        let table = if cell["state"].is_null() {
+            "formatter"
+        } else {
+            "state"
+        };
+        let values = [table]
+            .into_iter()
+            .chain(keys.clone())
+            .map(|key| match &cell[key] {
+                Value::Null => String::new(),
+                Value::String(text) => text.clone(),
+                number => number.to_string(),
+            });
+        writer.write_field(table)?;
+        writer.write_record(values)?;
+    }
+    writer.flush()
+}
+
 fn cell_document(verdict: &CellVerdict) -> Value {
     let (cell, outcome) = (&verdict.cell, &verdict.cell.outcome);
     let row = match cell.disk {
@@ -27,8 +56,7 @@ fn cell_document(verdict: &CellVerdict) -> Value {
         }
     };
     let violations = verdict.judgement.violations().map(|entry| {
-        let causes = entry.causes.as_deref().unwrap_or_default();
-        files::json::violation_with_bugs(&entry.violation, causes)
+        files::json::violation_with_bugs(&entry.violation, &verdict.judgement.causes_of(entry))
     });
     let result = json!({
         "quorum": cell.quorum.name(),

@@ -93,11 +93,9 @@ impl DirectoryState {
     /// The file that should supply the bootstrap records. A zero checkpoint with metadata records takes precedence.
     fn expected_source(self) -> Option<SourceKind> {
         match self {
-            DirectoryState::Neither => None,
-            DirectoryState::LegacyOnly | DirectoryState::LegacyAndControl => {
-                Some(SourceKind::LegacyFile)
-            }
-            DirectoryState::ZeroOnly | DirectoryState::Both => Some(SourceKind::ZeroCheckpoint),
+            Self::Neither => None,
+            Self::LegacyOnly | Self::LegacyAndControl => Some(SourceKind::LegacyFile),
+            Self::ZeroOnly | Self::Both => Some(SourceKind::ZeroCheckpoint),
         }
     }
 
@@ -189,7 +187,7 @@ impl Fixture {
         [legacy_version, zero_version]: [&str; 2],
     ) -> Result<(), DiskError> {
         let disk = &mut self.disk;
-        if disk.size(LEGACY_FILE)?.is_some() {
+        if disk.has_entry(LEGACY_FILE) {
             disk.remove(LEGACY_FILE)?;
         }
         if disk
@@ -199,15 +197,18 @@ impl Fixture {
         {
             disk.remove_dir(PARTITION_DIR)?;
         }
-        if state.has_legacy_file() {
-            let mut donor = Self::must_format(Release::V3_9_2, quorum, Some(legacy_version));
-            let content = donor.disk.read(LEGACY_FILE)?;
-            disk.put(LEGACY_FILE, content);
-        }
-        let zero_checkpoint = || {
-            let mut donor = Self::must_format(Release::V4_4_0, quorum, Some(zero_version));
-            donor.disk.read(ZERO_CHECKPOINT)
+        let file_of = |release, version, path| {
+            Self::must_format(release, quorum, Some(version))
+                .disk
+                .read(path)
         };
+        if state.has_legacy_file() {
+            disk.put(
+                LEGACY_FILE,
+                file_of(Release::V3_9_2, legacy_version, LEGACY_FILE)?,
+            );
+        }
+        let zero_checkpoint = || file_of(Release::V4_4_0, zero_version, ZERO_CHECKPOINT);
         let content = match state {
             DirectoryState::Neither | DirectoryState::LegacyOnly => return Ok(()),
             DirectoryState::LegacyAndControl => control_batches(&zero_checkpoint()?),
@@ -243,10 +244,9 @@ fn format_with_jars(
         arguments,
         first_directory: directory_id,
     };
-    let outputs = driver
+    driver
         .format(&format, disk)
-        .inspect_err(|error| driver.fail(error.clone()));
-    outputs
+        .inspect_err(|error| driver.fail(error.clone()))
         .map_err(|error| error.to_string())?
         .into_iter()
         .try_for_each(|output| match output {

@@ -16,15 +16,15 @@ pub(super) fn compute(releases: &[Release], jobs: &Jobs) -> Result<Vec<Cell>, St
     for quorum in QuorumKind::ALL {
         let releases = releases_supporting(releases, quorum);
         for &formatter in &releases {
-            let (disk, fixture) = (
-                Disk::FormattedBy(formatter),
-                Fixture::format(formatter, quorum, None)?,
-            );
-            starts.extend(
-                releases
-                    .iter()
-                    .map(|server| (disk, quorum, *server, fixture.clone())),
-            );
+            let fixture = Fixture::format(formatter, quorum, None)?;
+            for &server in &releases {
+                starts.push((
+                    Disk::FormattedBy(formatter),
+                    quorum,
+                    server,
+                    fixture.clone(),
+                ));
+            }
         }
         for (state, server) in iproduct!(DirectoryState::ALL, releases) {
             let fixture = Fixture::in_state(state, server, quorum);

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use engine::observer::{JournalEntry, JournalEvent};
 use invariants::SourceKind;
-use itertools::join;
+use itertools::{iproduct, join};
 use rayon::prelude::*;
 use rehearse::PhaseVerdict;
 use releases::{Release, RuleSet};
@@ -36,46 +36,50 @@ pub(super) fn save(
     } else {
         selected.to_vec()
     };
-    let kinds = QuorumKind::ALL.map(|quorum| (quorum, releases_supporting(&releases, quorum)));
-    let kinds = kinds.iter().filter(|(_, servers)| !servers.is_empty());
     let (mut grids, mut shown) = (Vec::new(), Vec::new());
-    let mut add_grid =
-        |title: &str, quorum: QuorumKind, servers: &[Release], rows: Vec<(String, Disk)>| {
-            let rows = rows.into_iter().map(|(name, disk)| {
-                let verdicts = servers
-                    .iter()
-                    .filter_map(|server| matrix.get(disk, quorum, *server));
-                let cells = verdicts.map(|verdict| {
+    for (is_of_states, quorum) in iproduct!([false, true], QuorumKind::ALL) {
+        let servers = releases_supporting(&releases, quorum);
+        let Some(&newest) = servers.last() else {
+            continue;
+        };
+        let (title, disks) = if is_of_states {
+            (
+                "The states of KIP-1170",
+                DirectoryState::ALL.map(Disk::InState).to_vec(),
+            )
+        } else {
+            (
+                "Who formatted, who runs",
+                servers.iter().copied().map(Disk::FormattedBy).collect(),
+            )
+        };
+        let rows = disks.into_iter().map(|disk| GridRow {
+            name: match disk {
+                Disk::InState(state) => {
+                    format!("{}: {}", disk.label(), state.describe_files(newest))
+                }
+                Disk::FormattedBy(_) => disk.label(),
+            },
+            cells: servers
+                .iter()
+                .filter_map(|server| matrix.get(disk, quorum, *server))
+                .map(|verdict| {
                     shown.push(verdict);
                     grid_cell(verdict, shown.len() - 1)
-                });
-                let cells = cells.collect();
-                GridRow { name, cells }
-            });
-            grids.push(Grid {
-                title: format!("{title}: {} quorum", quorum.name()),
-                note: GRID_NOTE,
-                columns: strings(servers),
-                rows: rows.collect(),
-            });
-        };
-    for (quorum, servers) in kinds.clone() {
-        let disks = servers.iter().copied().map(Disk::FormattedBy);
-        let rows = disks.map(|disk| (disk.label(), disk)).collect();
-        add_grid("Who formatted, who runs", *quorum, servers, rows);
-    }
-    for (quorum, servers) in kinds {
-        let rows = DirectoryState::ALL.map(|state| {
-            let (disk, newest) = (Disk::InState(state), servers[servers.len() - 1]);
-            (
-                format!("{}: {}", disk.label(), state.describe_files(newest)),
-                disk,
-            )
+                })
+                .collect(),
         });
-        add_grid("The states of KIP-1170", *quorum, servers, rows.into());
+        grids.push(Grid {
+            title: format!("{title}: {} quorum", quorum.name()),
+            note: GRID_NOTE,
+            columns: strings(&servers),
+            rows: rows.collect(),
+        });
     }
-    let runs = shown.par_iter().map(|verdict| run(verdict, jar_releases));
-    let reports: Result<Vec<RunReport>, Diagnosis> = runs.collect();
+    let reports: Result<Vec<RunReport>, Diagnosis> = shown
+        .par_iter()
+        .map(|verdict| run(verdict, jar_releases))
+        .collect();
     let html_options = HtmlOptions {
         grids: &grids,
         ..options

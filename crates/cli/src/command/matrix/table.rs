@@ -1,6 +1,4 @@
-//! The matrix as tables or as comma-separated values.
-
-use std::io;
+//! The matrix as tables.
 
 use engine::describe::counted;
 use engine::judge::RunResult;
@@ -82,10 +80,10 @@ impl<'a> Grid<'a> {
             rows: Vec::new(),
         });
 
-        let rows = servers
+        let rows: Vec<_> = servers
             .iter()
-            .map(|row| (*row, row_of(matrix, Disk::FormattedBy(*row), wording)));
-        let rows: Vec<_> = rows.collect();
+            .map(|row| (*row, row_of(matrix, Disk::FormattedBy(*row), wording)))
+            .collect();
         for group in rows.chunk_by(|a, b| a.1 == b.1) {
             let formatters: Vec<Release> = group.iter().map(|(release, _)| *release).collect();
             grids[0].add(&names(&formatters, servers), group[0].1.clone());
@@ -183,10 +181,12 @@ fn label(release: Release) -> String {
     if release.runs_on_jars() {
         return release.to_string();
     }
-    let changes = release.changes().iter();
-    changes.fold(release.base().to_string(), |all, change| {
-        format!("{all} +{}={}", change.name, change.behaviour)
-    })
+    release
+        .changes()
+        .iter()
+        .fold(release.base().to_string(), |all, change| {
+            format!("{all} +{}={}", change.name, change.behaviour)
+        })
 }
 
 /// The cells of a row with a static and with a dynamic quorum. A cell has no tone if a release lacks that kind of quorum.
@@ -253,29 +253,4 @@ pub(super) fn written_records(outcome: &CellOutcome) -> Option<String> {
         "{} {manner}",
         counted(outcome.record_count as u64, "record")
     ))
-}
-
-pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
-    let mut writer = csv::Writer::from_writer(out);
-    writer.write_record("table,row,quorum,server,outcome,bootstrap_source,bootstrap_records,write,metadata_version,refusal".split(','))?;
-    for cell in matrix.cells() {
-        let (table, row) = match cell.disk {
-            Disk::FormattedBy(release) => ("formatter", release.name().to_owned()),
-            Disk::InState(state) => ("state", state.number().to_string()),
-        };
-        let outcome = &cell.outcome;
-        writer.write_record([
-            table,
-            &row,
-            cell.quorum.name(),
-            cell.server.name(),
-            outcome.verdict.name(),
-            outcome.source.name(),
-            &outcome.record_count.to_string(),
-            outcome.write.map_or("", WriteMode::name),
-            outcome.metadata_version.unwrap_or(""),
-            outcome.exit_reason.as_deref().unwrap_or(""),
-        ])?;
-    }
-    writer.flush()
 }

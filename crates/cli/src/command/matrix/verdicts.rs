@@ -28,14 +28,19 @@ pub(super) struct CellVerdict {
 impl CellVerdict {
     /// The result with the violated invariants, such as `known bug: BOOT-4`; `None` if there is no violation that the cell does not expect.
     pub(super) fn note(&self) -> Option<String> {
-        let ids = self.violations().map(|entry| entry.violation.id);
-        let ids = ids.sorted().dedup().join(", ");
+        let ids = self
+            .violations()
+            .map(|entry| entry.violation.id)
+            .sorted()
+            .dedup()
+            .join(", ");
         (!ids.is_empty()).then(|| format!("{}: {ids}", self.judgement.result()))
     }
 
     fn violations(&self) -> impl Iterator<Item = &JudgedViolation> {
-        let all = self.judgement.violations();
-        all.filter(|entry| self.judgement.status(entry) != Status::Expected)
+        self.judgement
+            .violations()
+            .filter(|entry| self.judgement.status(entry) != Status::Expected)
     }
 }
 
@@ -48,7 +53,8 @@ pub(super) struct Matrix {
 impl Matrix {
     /// Runs and judges every cell. `accepted` is the value of `--accept`.
     pub(super) fn judge(
-        (releases, cells): (&[Release], Vec<Cell>),
+        releases: &[Release],
+        cells: Vec<Cell>,
         jar_releases: &[Release],
         accepted: Option<&AcceptedBugs>,
         jobs: &Jobs,
@@ -71,8 +77,7 @@ impl Matrix {
         quorum: QuorumKind,
         server: Release,
     ) -> Option<&CellVerdict> {
-        let mut verdicts = self.verdicts.iter();
-        verdicts.find(|CellVerdict { cell, .. }| {
+        self.verdicts.iter().find(|CellVerdict { cell, .. }| {
             (cell.disk, cell.quorum, cell.server) == (disk, quorum, server)
         })
     }
@@ -95,20 +100,26 @@ impl Matrix {
 
     /// The violations that give the exit status 1, each after the name of its cell.
     pub(super) fn failures(&self) -> Vec<String> {
-        let failures = self.verdicts.iter().flat_map(|cell| {
-            let violations = cell
-                .judgement
-                .failures()
-                .map(|entry| entry.violation.to_string());
-            let lines = cell
-                .judgement
-                .failed_lines()
-                .map(|line| line.message.clone());
-            violations
-                .chain(lines)
-                .map(|failure| format!("{}: {failure}", cell.scenario.name))
-        });
-        failures.collect()
+        let mut failures = Vec::new();
+        for CellVerdict {
+            scenario,
+            judgement,
+            ..
+        } in &self.verdicts
+        {
+            let name = &scenario.name;
+            failures.extend(
+                judgement
+                    .failures()
+                    .map(|entry| format!("{name}: {}", entry.violation)),
+            );
+            failures.extend(
+                judgement
+                    .failed_lines()
+                    .map(|line| format!("{name}: {}", line.message)),
+            );
+        }
+        failures
     }
 
     /// A sentence for each violated invariant and its causes, with the number of cells and an example.
@@ -116,9 +127,8 @@ impl Matrix {
         let mut groups = BTreeMap::<_, Vec<&str>>::new();
         for cell in &self.verdicts {
             for entry in cell.violations() {
-                let (violation, causes) = (&entry.violation, entry.causes.as_deref());
-                let causes = describe_causes_of(violation, causes.unwrap_or_default());
-                let names = groups.entry((violation.id, causes)).or_default();
+                let causes = describe_causes_of(&entry.violation, &cell.judgement.causes_of(entry));
+                let names = groups.entry((entry.violation.id, causes)).or_default();
                 names.push(&cell.scenario.name);
                 names.dedup();
             }
@@ -155,8 +165,8 @@ fn judge(
 
 /// Whether the server only exits by design, as it does for a disk that a newer release has formatted.
 fn only_refuses_the_disk(judgement: &Judgement) -> bool {
-    let is_by_design = |entry: &JudgedViolation| {
-        entry.causes.iter().flatten().next().is_none() && explain_exit(&entry.violation).is_some()
-    };
-    judgement.first_failure().is_some() && judgement.failures().all(is_by_design)
+    judgement.first_failure().is_some()
+        && judgement.failures().all(|entry| {
+            judgement.causes_of(entry).is_empty() && explain_exit(&entry.violation).is_some()
+        })
 }

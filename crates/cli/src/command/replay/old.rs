@@ -10,8 +10,10 @@ pub(super) fn complete(run: &mut RunTrace) {
     run.is_old = true;
     for event in run.trace.iter_mut().filter(|event| event.kind.is_empty()) {
         let Some(node) = event.node else { continue };
-        let rest = event.message.strip_prefix(&format!("node {node}"));
-        let rest = rest.unwrap_or_default();
+        let rest = event
+            .message
+            .strip_prefix(&format!("node {node}"))
+            .unwrap_or_default();
         let kinds = [(" sends ", "message"), ("'s disk: ", "disk")];
         let kind = kinds.iter().find(|(verb, _)| rest.starts_with(verb));
         event.release = rest.strip_prefix(" starts on ").map(str::to_owned);

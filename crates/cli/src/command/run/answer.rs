@@ -15,6 +15,7 @@ use super::notes::{real_node_notes, seed_outcomes, warnings};
 use super::release_notes;
 use super::report::{Change, RunReport, all_runs, hash};
 use crate::command::{checks, outcomes};
+use crate::output::nonzero;
 use crate::problems::{ClusterState, acceptance_steps, impact, known_bug_steps, sentence};
 use crate::verdict::junit::Case;
 use crate::verdict::{exit_status, headline, qualify};
@@ -39,12 +40,15 @@ impl Answer<'_> {
         let reports = self.reports;
         let runs = all_runs(reports);
         let index = |run: &RunReport| runs.iter().position(|other| std::ptr::eq(*other, run));
-        let findings = reports.iter().map(|report| findings::of(report, index));
-        let findings: Vec<Vec<Finding>> = findings.collect();
+        let findings: Vec<Vec<Finding>> = reports
+            .iter()
+            .map(|report| findings::of(report, index))
+            .collect();
         let is_quiet = findings.iter().all(Vec::is_empty);
         let states = KipStates::of(reports).filter(|_| is_quiet);
-        let rows = reports.iter().zip(&findings);
-        let rows: Vec<_> = rows
+        let rows: Vec<_> = reports
+            .iter()
+            .zip(&findings)
             .map(|(report, findings)| row(report, findings, index(report)))
             .collect();
         let mut all = Vec::new();
@@ -116,8 +120,9 @@ impl Answer<'_> {
             ([report], _) => vec![single_headline(report, worst)],
             _ => {
                 // Only violations have a severity.
-                let worst = worst.filter(|finding| finding.is_violation);
-                let worst = worst.map(|finding| format!("the worst: {}", finding.gist));
+                let worst = worst
+                    .filter(|finding| finding.is_violation)
+                    .map(|finding| format!("the worst: {}", finding.gist));
                 std::iter::once(counts(reports)).chain(worst).collect()
             }
         };
@@ -227,18 +232,21 @@ fn acceptance(reports: &[RunReport], bugs: &KnownBugsHit) -> Vec<Block> {
 }
 
 fn counts(reports: &[RunReport]) -> String {
-    let (unfinished, finished): (Vec<_>, Vec<_>) =
-        (reports.iter()).partition(|report| exit_status(&report.batch()) == Exit::Interrupted);
-    let (shared, own): (Vec<&RunReport>, Vec<_>) =
-        (finished.into_iter()).partition(|report| report.change == Some(Change::Shared));
-    let counts: ResultCounts = own.into_iter().map(RunReport::result).collect();
-    let mut parts = vec![counts.to_string()];
-    for (count, label) in [
-        (shared.len(), "shared with the baseline"),
-        (unfinished.len(), "interrupted"),
-    ] {
-        parts.extend((count > 0).then(|| format!("{count} {label}")));
+    let (mut own, mut shared, mut unfinished) = (ResultCounts::default(), 0, 0);
+    for report in reports {
+        if exit_status(&report.batch()) == Exit::Interrupted {
+            unfinished += 1;
+        } else if report.change == Some(Change::Shared) {
+            shared += 1;
+        } else {
+            own.add(report.result(), 1);
+        }
     }
+    let mut parts = vec![own.to_string()];
+    parts.extend(nonzero([
+        (shared, "shared with the baseline"),
+        (unfinished, "interrupted"),
+    ]));
     format!(
         "of {}, {}",
         counted(reports.len() as u64, "scenario"),
@@ -266,24 +274,25 @@ fn continue_headline(summary: &mut Summary, finding: Finding) {
 
 fn single_headline(report: &RunReport, worst: Option<&Finding>) -> String {
     let mut parts = Vec::from_iter(worst.map(|finding| {
-        let severity = finding
-            .is_violation
-            .then(|| format!(" ({} severity)", finding.rank.1.0));
-        finding.gist.clone() + &severity.unwrap_or_default()
+        if finding.is_violation {
+            format!("{} ({} severity)", finding.gist, finding.rank.1.0)
+        } else {
+            finding.gist.clone()
+        }
     }));
     let is_clean = parts.is_empty() && report.result() == RunResult::Passed;
-    let has_stopped = report.result() == RunResult::NoVerdict;
-    parts.extend(has_stopped.then(|| "not every invariant was checked to the end".to_owned()));
+    if report.result() == RunResult::NoVerdict {
+        parts.push("not every invariant was checked to the end".to_owned());
+    }
     parts.extend(remarks(report, parts.is_empty()));
     if is_clean && stop_warnings(&report.checks()).next().is_some() {
         parts.push("all expectations and the invariants that were checked hold".to_owned());
     } else if is_clean {
-        let seeds = report.seed_runs.as_ref();
-        let seeds = seeds.map(|seeds| format!(" in {}", counted(seeds.run_count, "seed")));
-        parts.push(format!(
-            "all expectations and invariants hold{}",
-            seeds.unwrap_or_default()
-        ));
+        let seeds = report
+            .seed_runs
+            .as_ref()
+            .map_or_default(|seeds| format!(" in {}", counted(seeds.run_count, "seed")));
+        parts.push(format!("all expectations and invariants hold{seeds}"));
     }
     format!("{}: {}", whole(&report.source.name), parts.join("; "))
 }
@@ -293,8 +302,9 @@ fn remarks(report: &RunReport, is_quiet: bool) -> Vec<String> {
     let mut parts = Vec::new();
     if is_quiet {
         let judgement = &report.outcome.judgement;
-        let expected = judgement.violations();
-        let expected = expected.filter(|entry| judgement.result_of(entry) == RunResult::AsExpected);
+        let expected = judgement
+            .violations()
+            .filter(|entry| judgement.result_of(entry) == RunResult::AsExpected);
         let loss = bootstrap_loss(report, &report.outcome.bootstrap).map(|_| "BOOT-4");
         let ids = expected.map(|entry| entry.violation.id).chain(loss);
         parts.extend(ids.map(|id| impact(id).1).unique());
@@ -344,8 +354,10 @@ fn row(report: &RunReport, findings: &[Finding], run: Option<usize>) -> [Cell; 2
     Likeness::mark(&mut verdict, &report.likeness);
     let mut result = Cell::new(verdict.tone, whole(verdict.label));
     result.run = run;
-    let shown = findings.iter().enumerate();
-    let shown = shown.filter(|(at, finding)| *at == 0 || finding.is_violation);
+    let shown = findings
+        .iter()
+        .enumerate()
+        .filter(|(at, finding)| *at == 0 || finding.is_violation);
     let gists = shown.map(|(_, finding)| match &finding.causes[..] {
         [] => finding.gist.clone(),
         causes => format!("{} ({})", finding.gist, join(causes, ", ")),

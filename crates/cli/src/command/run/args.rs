@@ -129,7 +129,7 @@ impl RunArgs {
                 error.advice("name the other one with --kafka jars:DIR or --jars RELEASE=DIR")
             );
         }
-        if self.seeds.is_none() && !self.observe.questions().is_empty() {
+        if self.seeds.is_none() && !self.observe.questions.is_empty() {
             return Err(Diagnosis::new("--observe groups several runs").advice("add --seeds N"));
         }
         if self.vary.is_table() && sources.len() > 1 {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use engine::playback::{Options, ScenarioOutcome};
 use jvm::Jars;
 use releases::Release;
-use scenario::{Problem, Scenario, parse};
+use scenario::{Scenario, parse};
 use search::explore::Comparison;
 use terminal::Diagnosis;
 
@@ -52,16 +52,6 @@ fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failure> {
 
 /// Reruns the scenario on `baseline`, and adds the result of the comparison to `report`.
 pub(super) fn compare(report: &mut RunReport, baseline: Release) -> Result<(), Diagnosis> {
-    let (change, likeness) = compare_runs(report, baseline)?;
-    (report.change, report.likeness) = (change, Some(likeness));
-    Ok(())
-}
-
-/// There is no [`Change`] if no failure is new, common to both builds, or fixed.
-fn compare_runs(
-    report: &RunReport,
-    baseline: Release,
-) -> Result<(Option<Change>, Likeness), Diagnosis> {
     let jars = Jars::for_release(baseline).expect("the option's parser has opened them");
     let bindings: Vec<Release> = report
         .jars
@@ -82,12 +72,10 @@ fn compare_runs(
         release: report.options.release.map(rebind),
         ..report.options.clone()
     };
-    let run = |scenario: &Scenario, options: &Options| -> Result<_, Problem> {
-        Ok(failures(&rerun(report, scenario, options)?))
-    };
     // The output varies with the seed, so it is not compared. A run that cannot be completed yields no failures.
     let run_seed = |scenario: &Scenario, options: &Options, seed| {
-        let mut seed_failures = run(&scenario.with_schedule(seed), options).unwrap_or_default();
+        let mut seed_failures = rerun(report, &scenario.with_schedule(seed), options)
+            .map_or_default(|outcome| failures(&outcome));
         seed_failures.retain(|failure| !matches!(failure, Failure::Output(..)));
         seed_failures
     };
@@ -120,10 +108,12 @@ fn compare_runs(
         .shared
         .retain(|failure| !matches!(failure, Failure::Exit(_) | Failure::Fault(_)));
     let overlaps_patched_run = |set: &BTreeSet<Failure>| !set.is_disjoint(&patched_failures);
-    let change = match comparison {
+    // There is no change if no failure is new, common to both builds, or fixed.
+    report.change = match comparison {
         _ if overlaps_patched_run(&comparison.introduced) => Some(Change::Introduced),
         _ if overlaps_patched_run(&comparison.shared) => Some(Change::Shared),
         _ => (!comparison.fixed.is_empty()).then_some(Change::Fixed),
     };
-    Ok((change, likeness))
+    report.likeness = Some(likeness);
+    Ok(())
 }

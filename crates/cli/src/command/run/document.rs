@@ -12,10 +12,10 @@ use serde_json::{Value, json};
 use terminal::Exit;
 
 use super::likeness::Likeness;
-use super::report::{Change, RunReport};
+use super::report::{Change, RunReport, SeedFailure};
 use crate::builds::JarsCaveats;
 use crate::command::{checks, outcomes};
-use crate::output::joined;
+use crate::output::{joined, line_at};
 use crate::verdict::{BatchDocument, exit_status};
 
 /// The version of the document, which `replay` reads as a recording.
@@ -153,7 +153,7 @@ fn history(report: &RunReport, text: &str) -> Value {
     // The last error of each node that a failed wait waited for.
     let last_errors = outcome.stalled_nodes.iter().map(|(span, stalled)| {
         json!({
-            "line": LineColumn::from_offset(text, span.start).line,
+            "line": line_at(text, span.start),
             "node": stalled.node.0,
             "error": stalled.last_error.error.name(),
             "from": stalled.last_error.from.0,
@@ -205,7 +205,7 @@ fn problems(outcome: &ScenarioOutcome, text: &str) -> Value {
     });
     let mismatches = outcome.mismatches.iter().map(|mismatch| {
         json!({
-            "line": LineColumn::from_offset(text, mismatch.span.start).line,
+            "line": line_at(text, mismatch.span.start),
             "command": text[mismatch.span.clone()],
             "expected": mismatch.expected,
             "printed": mismatch.printed,
@@ -269,13 +269,6 @@ fn locate(problem: &Problem, text: &str) -> Value {
 }
 
 #[derive(Serialize)]
-struct FailedSeed<'a> {
-    seed: u64,
-    failure: &'a str,
-    known_bugs: &'a [String],
-}
-
-#[derive(Serialize)]
 struct SeedRunsDocument<'a> {
     #[serde(rename = "ran")]
     run_count: u64,
@@ -287,30 +280,25 @@ struct SeedRunsDocument<'a> {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     observed: Vec<crate::command::observe::Group>,
     warnings: usize,
-    failed: Vec<FailedSeed<'a>>,
+    failed: Vec<&'a SeedFailure>,
     measurements: Value,
 }
 
 fn seed_runs(report: &RunReport) -> Option<SeedRunsDocument<'_>> {
     let runs = report.seed_runs.as_ref()?;
-    let failed = runs.failed.iter().map(|(seed, failure)| FailedSeed {
-        seed: *seed,
-        failure: &failure.message,
-        known_bugs: &failure.causes,
-    });
-    let line = |offset| LineColumn::from_offset(&report.source.text, offset).line;
-    let missed = runs.missed_faults.iter();
     Some(SeedRunsDocument {
         run_count: runs.run_count,
         results: runs.batch.results(),
-        missed_faults: missed
-            .map(|(offset, count)| (line(*offset), *count))
+        missed_faults: runs
+            .missed_faults
+            .iter()
+            .map(|(offset, count)| (line_at(&report.source.text, *offset), *count))
             .collect(),
         checks: checks::document(&runs.outcomes.checks),
         outcomes: report.outcomes(),
         observed: report.observed(),
         warnings: runs.warning_count,
-        failed: failed.collect(),
+        failed: runs.failed.values().collect(),
         measurements: super::measurements::document(report, runs),
     })
 }

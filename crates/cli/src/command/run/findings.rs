@@ -11,12 +11,13 @@ use invariants::Violation;
 use itertools::Itertools as _;
 use releases::{Severity, harm};
 use scenario::condition::{Clause, Entity, Fact};
-use scenario::{Command, LineColumn, Span, old};
+use scenario::{Command, Span, old};
 use search::ScenarioInputs;
 use similar::{Algorithm, ChangeTag, capture_diff_slices, group_diff_ops};
 use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::report::{RunReport, all_runs};
+use crate::output::line_at;
 use crate::problems::{FailedLine, ProblemDescription, known_bug_steps, sentence};
 
 /// The number of unchanged lines on each side of a difference.
@@ -72,7 +73,7 @@ pub(crate) fn of(
             let mut findings = example.map_or_default(linked);
             if findings.is_empty() {
                 let failure = seeds.failed.get(&group.example);
-                let gist = failure.map_or(String::new(), |failure| failure.message.clone());
+                let gist = failure.map_or_default(|failure| failure.message.clone());
                 let summary = Summary::new(Tone::Bad, "error", &gist);
                 findings.push(Finding::of_line(gist, summary));
             }
@@ -90,12 +91,9 @@ pub(crate) fn of(
             let repeat = Block::command("repeat", report.repeat_command(Some(group.example)));
             first.summary.blocks.insert(0, repeat);
             // The failed lines after the first finding are mostly its consequences, and the repeated run shows them.
-            let kept = findings.into_iter().enumerate();
-            all.extend(
-                kept.filter_map(|(at, finding)| {
-                    (at == 0 || finding.is_violation).then_some(finding)
-                }),
-            );
+            let mut findings = findings.into_iter();
+            all.extend(findings.next());
+            all.extend(findings.filter(|finding| finding.is_violation));
         }
     }
     all.extend(own);
@@ -137,8 +135,9 @@ pub(crate) fn worst(report: &RunReport) -> Option<Summary> {
 
 /// Where the time went until this line, in a seed that passes.
 fn passing_account(report: &RunReport, span: &Span) -> Option<Block> {
-    let mut runs = all_runs(std::slice::from_ref(report)).into_iter();
-    let run = runs.find(|run| run.outcome.expectations_hold())?;
+    let run = all_runs(std::slice::from_ref(report))
+        .into_iter()
+        .find(|run| run.outcome.expectations_hold())?;
     let seed = run
         .seed
         .map_or("the scenario's own seed".to_owned(), |seed| {
@@ -170,18 +169,17 @@ fn of_run(report: &RunReport) -> Vec<Finding> {
     // Most lines fail after a violation, or after a refused `format`, which leaves a node without its files.
     let first = outcome.judgement.first_failure();
     let violated = first.and_then(|entry| locate(report, &entry.violation));
-    let formats = outcome
+    let origin = outcome
         .ineffective
         .iter()
-        .filter(|command| command.is_refused_format());
-    let formats = formats.map(|command| command.problem.span.clone());
-    let formats = formats.filter(|span| {
-        outcome
-            .failures
-            .iter()
-            .any(|line| line.span.start == span.start)
-    });
-    let origin = formats
+        .filter(|command| command.is_refused_format())
+        .map(|command| &command.problem.span)
+        .filter(|span| {
+            outcome
+                .failures
+                .iter()
+                .any(|line| line.span.start == span.start)
+        })
         .map(|span| span.end)
         .chain(violated.map(|span| span.start))
         .min();
@@ -192,15 +190,18 @@ fn of_run(report: &RunReport) -> Vec<Finding> {
         .partition(|failure| origin.is_some_and(|origin| failure.span.start >= origin));
     // A command without effect is judged last, but is the likely reason of the lines after it. One that lacks time is their result.
     failures.sort_by_key(|failure| {
-        let mut ineffective = outcome.ineffective.iter();
-        let lacks_time =
-            ineffective.any(|command| command.lacks_time() && command.problem.span == failure.span);
+        let lacks_time = outcome
+            .ineffective
+            .iter()
+            .any(|command| command.lacks_time() && command.problem.span == failure.span);
         (lacks_time, failure.span.start)
     });
     let failures = failures.into_iter().enumerate();
     all.extend(failures.map(|(at, failure)| failed_line(report, &text, failure, at == 0)));
-    let mismatches = outcome.mismatches.iter();
-    let mismatches = mismatches.sorted_by_key(|mismatch| mismatch.expected.is_empty());
+    let mismatches = outcome
+        .mismatches
+        .iter()
+        .sorted_by_key(|mismatch| mismatch.expected.is_empty());
     all.extend(mismatches.map(|mismatch| difference(report, &text, mismatch)));
     all.sort_by_key(|finding| finding.rank);
     let of_loss = all
@@ -213,14 +214,13 @@ fn of_run(report: &RunReport) -> Vec<Finding> {
     }
     if let Some(Finding { summary, .. }) = all.first_mut() {
         if let Some(first) = later.first() {
-            let mut line = report.lines.describe(line_number(&text, &first.span));
+            let mut line = report.lines.describe(line_at(&text, first.span.start));
             line[..1].make_ascii_uppercase();
-            let more = (later.len() > 1).then(|| format!(", and {} more", later.len() - 1));
-            let text = format!(
-                "{line} fails{}: {}",
-                more.unwrap_or_default(),
-                first.message
-            );
+            let more = match later.len() - 1 {
+                0 => String::new(),
+                count => format!(", and {count} more"),
+            };
+            let text = format!("{line} fails{more}: {}", first.message);
             // The last block says where to read more.
             summary
                 .blocks
@@ -238,22 +238,20 @@ fn of_run(report: &RunReport) -> Vec<Finding> {
 
 /// Says which formatted bootstrap records are not committed. After an edit of a disk, the formatted ones may not be on it.
 pub(super) fn bootstrap_loss(report: &RunReport, outcome: &BootstrapOutcome) -> Option<Block> {
-    let mut events = report.outcome.journal.iter();
-    let is_edited = events
+    let is_edited = report
+        .outcome
+        .journal
+        .iter()
         .any(|entry| entry.what == JournalEvent::DiskChanged && entry.data == EventData::None);
     let is_lost = |difference: &Difference| !matches!(difference, Difference::Added(_));
     let has_loss = !is_edited && outcome.differences.iter().any(is_lost);
     has_loss.then(|| Block::step("bootstrap", outcome.describe_differences().join("; ")))
 }
 
-fn line_number(text: &str, span: &Span) -> usize {
-    LineColumn::from_offset(text, span.start).line
-}
-
 /// The file, the line and the command at `span`; `None` for a problem of the whole run.
 fn place(report: &RunReport, text: &str, span: &Span) -> Option<Block> {
     let command = text.get(span.clone())?.lines().next()?;
-    let (name, line) = (whole(&report.source.name), line_number(text, span));
+    let (name, line) = (whole(&report.source.name), line_at(text, span.start));
     Some(Block::step(
         "at",
         format!("{}: {command}", report.lines.place(&name, line)),
@@ -279,10 +277,11 @@ fn violation(report: &RunReport, text: &str, mut problem: ProblemDescription) ->
     let judgement = &report.outcome.judgement;
     let entries = judgement
         .failures()
-        .chain(judgement.with_status(Status::Accepted));
-    let entries = entries.filter(|entry| {
-        problem.invariants[0] == entry.violation.id && judgement.causes_of(entry) == problem.causes
-    });
+        .chain(judgement.with_status(Status::Accepted))
+        .filter(|entry| {
+            problem.invariants[0] == entry.violation.id
+                && judgement.causes_of(entry) == problem.causes
+        });
     let first = entries.min_by_key(|entry| entry.violation.at);
     let span = first.and_then(|entry| locate(report, &entry.violation));
     problem
@@ -329,8 +328,10 @@ fn harm_of(causes: &[String]) -> Option<&'static str> {
 fn causal_chain(report: &RunReport) -> Block {
     let lines = report.cause_lines();
     let tail = lines.len().saturating_sub(MAX_CAUSAL_EVENTS);
-    let commands = (0..tail).filter(|at| report.causal_chain[*at].what.as_command().is_some());
-    let commands: Vec<&String> = commands.map(|at| &lines[at]).collect();
+    let commands: Vec<&String> = (0..tail)
+        .filter(|at| report.causal_chain[*at].what.as_command().is_some())
+        .map(|at| &lines[at])
+        .collect();
     let commands = &commands[commands.len().saturating_sub(MAX_CAUSAL_EVENTS)..];
     let omitted = tail - commands.len();
     let gap = (omitted > 0).then(|| format!("{:14}({omitted} earlier ones; --json has all)", ""));
@@ -345,14 +346,17 @@ fn failed_line(
     failure: &scenario::Problem,
     is_first: bool,
 ) -> Finding {
-    let mut statements = report.scenario.all_statements().into_iter();
-    let statement = statements.find(|line| line.command.span.contains(&failure.span.start));
+    let statement = report
+        .scenario
+        .all_statements()
+        .into_iter()
+        .find(|line| line.command.span.contains(&failure.span.start));
     let is_command = report
         .outcome
         .judgement
         .failed_commands()
         .any(|line| line == failure);
-    let line = report.lines.describe(line_number(text, &failure.span));
+    let line = report.lines.describe(line_at(text, failure.span.start));
     let (label, gist) = match statement.map(|statement| &statement.command.value) {
         _ if failure.span.is_empty() => ("error", "the run cannot be trusted".to_owned()),
         Some(Command::Assertion(_)) if !is_command => (
@@ -445,7 +449,7 @@ fn difference(report: &RunReport, text: &str, mismatch: &Mismatch) -> Finding {
     } else {
         format!(
             "line {} prints other output",
-            line_number(text, &mismatch.span)
+            line_at(text, mismatch.span.start)
         )
     };
     Finding::of_line(gist, summary)

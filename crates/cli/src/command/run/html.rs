@@ -84,20 +84,25 @@ pub(crate) fn repeat_command(command_line: &[String], further: &[(&str, bool)]) 
 
 fn write(out: &mut impl Write, reports: &[RunReport], options: &HtmlOptions<'_>) -> io::Result<()> {
     let runs = all_runs(reports);
-    let texts = runs.iter().map(|report| match options.secrets {
-        Secrets::Shown => report.source.text.clone(),
-        Secrets::Redacted => report.source.masked_text(),
-    });
-    let texts: Vec<String> = texts.collect();
-    let recordings = runs.iter().zip(&texts).map(|(report, text)| Recording {
-        file: &report.source.name,
-        text,
-        scenario: &report.scenario,
-        outcome: &report.outcome,
-        options: &report.options,
-        loaded: &report.loaded,
-    });
-    let recordings: Vec<Recording<'_>> = recordings.collect();
+    let texts: Vec<String> = runs
+        .iter()
+        .map(|report| match options.secrets {
+            Secrets::Shown => report.source.text.clone(),
+            Secrets::Redacted => report.source.masked_text(),
+        })
+        .collect();
+    let recordings: Vec<Recording<'_>> = runs
+        .iter()
+        .zip(&texts)
+        .map(|(report, text)| Recording {
+            file: &report.source.name,
+            text,
+            scenario: &report.scenario,
+            outcome: &report.outcome,
+            options: &report.options,
+            loaded: &report.loaded,
+        })
+        .collect();
     let generating_command = options.command_line.map(|line| repeat_command(line, &[]));
     let distributions = reports.iter().filter_map(super::measurements::table);
     let report = Report {

@@ -2,8 +2,10 @@
 
 use files::problems::LocatedProblem;
 use files::scenarios::ScenarioText;
-use scenario::{LineColumn, Problem, Scenario, Statement};
+use scenario::{Problem, Scenario, Statement};
 use terminal::Diagnosis;
+
+use crate::output::line_at;
 
 /// For each line of a changed scenario, its number in the file; `None` if it is inserted. Empty if the text is that of the file.
 #[derive(Clone, Default)]
@@ -16,9 +18,7 @@ impl FileLines {
 
     /// The lines of `new`, the printed form of `scenario`, whose statements have their positions in `old`.
     pub(crate) fn after_printing(&self, (scenario, old): (&Scenario, &str), new: &str) -> Self {
-        let line = |text, statement: &Statement| {
-            LineColumn::from_offset(text, statement.command.span.start).line
-        };
+        let line = |text, statement: &Statement| line_at(text, statement.command.span.start);
         let Ok(printed) = scenario::parse(new) else {
             return FileLines::default();
         };

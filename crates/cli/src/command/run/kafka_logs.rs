@@ -43,16 +43,13 @@ pub(super) fn stack_traces_of(report: &RunReport) -> Result<String, Diagnosis> {
     if report.has_failed() && !report.only_output_differs() {
         return Ok(KafkaLogs::capture(report)?.stack_traces());
     }
-    let faults = judgement.logged_faults().iter();
-    let traces = faults.map(
-        |LoggedFault {
-             at,
-             node,
-             stack_trace,
-             ..
-         }| { printable(&format!("[{at}] node {node}: {stack_trace}")) },
-    );
-    Ok(traces.collect())
+    let trace = |fault: &LoggedFault| {
+        printable(&format!(
+            "[{}] node {}: {}",
+            fault.at, fault.node, fault.stack_trace
+        ))
+    };
+    Ok(judgement.logged_faults().iter().map(trace).collect())
 }
 
 impl KafkaLogs {
@@ -64,8 +61,11 @@ impl KafkaLogs {
         let (outcome, logs) = Logs::record(|| rerun(report, &report.scenario, &report.options));
         crate::jars_args::check_drivers(report.jar_releases())?;
         let run_diverged = !outcome.is_ok_and(|outcome| outcome.hash == report.outcome.hash);
-        let mut ineffective = report.outcome.ineffective.iter();
-        let is_tool_at_fault = ineffective.any(IneffectiveCommand::is_refused_format)
+        let is_tool_at_fault = report
+            .outcome
+            .ineffective
+            .iter()
+            .any(IneffectiveCommand::is_refused_format)
             || report
                 .outcome
                 .violations

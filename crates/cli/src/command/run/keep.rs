@@ -159,8 +159,9 @@ fn folder_names(directories: &[String]) -> BTreeMap<String, String> {
                 && !names.values().any(|taken| taken == name)
         };
         let numbered = (1..).map(|number| format!("directory-{number}"));
-        let mut candidates = std::iter::once(flat_name).chain(numbered);
-        let name = candidates.find(|name| is_usable(name));
+        let name = std::iter::once(flat_name)
+            .chain(numbered)
+            .find(|name| is_usable(name));
         names.insert(directory.clone(), name.expect("some number is unused"));
     }
     names

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use engine::observer::{EventData, JournalEvent};
+use engine::observer::JournalEvent;
 use invariants::SourceKind;
 use itertools::join;
 use releases::Release;
@@ -12,25 +12,16 @@ use viewer::summary::{Block, Cell, Summary, Table, Tone};
 
 use super::report::RunReport;
 
-/// The number of each state, whether its zero checkpoint has metadata records, and what is on disk.
-const STATES: [(&str, bool, &str); 5] = [
-    ("1", false, "only bootstrap.checkpoint exists"),
+/// The number of each state, and what is on disk.
+const STATES: [(&str, &str); 5] = [
+    ("1", "only bootstrap.checkpoint exists"),
     (
         "2",
-        false,
         "both files exist, and only bootstrap.checkpoint has the records",
     ),
-    (
-        "3",
-        true,
-        "only the zero checkpoint exists, and has the records",
-    ),
-    ("4", true, "both files have records"),
-    (
-        "0",
-        false,
-        "neither file exists (the KIP has no such state)",
-    ),
+    ("3", "only the zero checkpoint exists, and has the records"),
+    ("4", "both files have records"),
+    ("0", "neither file exists (the KIP has no such state)"),
 ];
 const QUORUMS: [&str; 2] = ["static", "dynamic"];
 const INTRODUCTION: &str = "Bootstrap records are a new cluster's first metadata. KIP-1170 (Kafka 4.4) moves them from \
@@ -40,19 +31,20 @@ const INTRODUCTION: &str = "Bootstrap records are a new cluster's first metadata
 pub(super) struct KipStates<'a>(BTreeMap<(usize, usize, Release), (usize, &'a RunReport)>);
 
 fn key(report: &RunReport) -> Option<(usize, usize, Release)> {
-    let mut statements = report.scenario.statements();
-    let (state, quorum) = statements.find_map(|statement| match &statement.command.value {
-        Command::Declaration(Declaration::Shows(tags)) => match &tags[..] {
-            [kip, _, state, quorum] if kip == "kip-1170" => Some((state, quorum)),
-            _ => None,
-        },
-        _ => None,
-    })?;
-    let mut events = report.outcome.journal.iter();
-    let release = events.find_map(|entry| match entry.data {
-        EventData::Start(release) => Some(release),
-        _ => None,
-    })?;
+    let (state, quorum) =
+        report
+            .scenario
+            .statements()
+            .find_map(|statement| match &statement.command.value {
+                Command::Declaration(Declaration::Shows(tags))
+                    if let [kip, _, state, quorum] = &tags[..]
+                        && kip == "kip-1170" =>
+                {
+                    Some((state, quorum))
+                }
+                _ => None,
+            })?;
+    let release = report.started_releases().next()?;
     let state = STATES.iter().position(|(number, ..)| number == state)?;
     Some((
         state,
@@ -62,8 +54,11 @@ fn key(report: &RunReport) -> Option<(usize, usize, Release)> {
 }
 
 fn loses_records(report: &RunReport) -> bool {
-    let mut violations = report.outcome.violations.iter();
-    violations.any(|violation| violation.id == "BOOT-4")
+    report
+        .outcome
+        .violations
+        .iter()
+        .any(|violation| violation.id == "BOOT-4")
 }
 
 fn cell(report: &RunReport) -> Cell {
@@ -90,11 +85,14 @@ fn cell(report: &RunReport) -> Cell {
 impl<'a> KipStates<'a> {
     /// `None` unless each scenario has a cell of its own, and does what it expects.
     pub(super) fn of(reports: &'a [RunReport]) -> Option<Self> {
-        let runs = reports.iter().enumerate().map(|(index, report)| {
-            let is_plain = report.outcome.judgement.passed() && report.seed_runs.is_none();
-            Some((key(report).filter(|_| is_plain)?, (index, report)))
-        });
-        let runs: BTreeMap<_, _> = runs.collect::<Option<_>>()?;
+        let runs: BTreeMap<_, _> = reports
+            .iter()
+            .enumerate()
+            .map(|(index, report)| {
+                let is_plain = report.outcome.judgement.passed() && report.seed_runs.is_none();
+                Some((key(report).filter(|_| is_plain)?, (index, report)))
+            })
+            .collect::<Option<_>>()?;
         (!runs.is_empty() && runs.len() == reports.len()).then_some(KipStates(runs))
     }
 
@@ -124,7 +122,7 @@ impl<'a> KipStates<'a> {
         let mut blocks: Vec<Block> = advice.chain([INTRODUCTION]).map(Block::text).collect();
         let mut rows = Vec::new();
         for state in states {
-            let (number, _, files) = STATES[state];
+            let (number, files) = STATES[state];
             blocks.push(Block::step(format!("state {number}"), files));
             let [fixed, dynamic] = [0, 1].map(|quorum| {
                 let runs = releases

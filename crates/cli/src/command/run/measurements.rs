@@ -27,14 +27,17 @@ pub(crate) fn seconds(micros: u64) -> String {
 
 fn row((label, values, format): Measurement<'_>) -> DistributionRow {
     let counts = [values.count(), values.failed].map(|count| count.to_string());
-    let figures = values.figures();
-    let figures = figures.map(|figure| figure.map_or_else(|| UNFINISHED.to_owned(), format));
-    let bins = values.histogram(MAX_BINS).into_iter();
-    let bins = bins.map(|(low, high, count)| Bin {
-        low: format(low),
-        high: format(high),
-        count,
-    });
+    let figures = values
+        .figures()
+        .map(|figure| figure.map_or_else(|| UNFINISHED.to_owned(), format));
+    let bins = values
+        .histogram(MAX_BINS)
+        .into_iter()
+        .map(|(low, high, count)| Bin {
+            low: format(low),
+            high: format(high),
+            count,
+        });
     DistributionRow {
         label,
         cells: counts.into_iter().chain(figures).collect(),
@@ -136,8 +139,9 @@ pub(super) fn blocks(report: &RunReport) -> Vec<Block> {
     let (measured, unreached): (Vec<_>, Vec<_>) =
         all.partition(|(_, values, _)| values.failed < values.count());
     let has_unreached = measured.iter().any(|(_, values, _)| values.failed > 0);
-    let columns = (0..HEADINGS.len()).filter(|column| has_unreached || *column != 1);
-    let columns: Vec<usize> = columns.collect();
+    let columns: Vec<usize> = (0..HEADINGS.len())
+        .filter(|column| has_unreached || *column != 1)
+        .collect();
     let headings = std::iter::once("simulated time").chain(columns.iter().map(|at| HEADINGS[*at]));
     let rows = measured.into_iter().map(row).map(|row| {
         let cells = columns.iter().map(move |at| row.cells[*at].clone());

@@ -28,8 +28,11 @@ pub(super) fn warning_text(
 pub(crate) fn warnings(report: &RunReport) -> Vec<Block> {
     let (name, outcome) = (whole(&report.source.name), &report.outcome);
     let mut all = outcome.warnings.clone();
-    let seeds = report.seed_runs.iter();
-    for (seed, warning, count) in seeds.flat_map(|seeds| seeds.warnings_by_offset.values()) {
+    for (seed, warning, count) in report
+        .seed_runs
+        .iter()
+        .flat_map(|seeds| seeds.warnings_by_offset.values())
+    {
         if outcome
             .warnings
             .iter()

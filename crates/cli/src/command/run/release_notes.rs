@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use engine::judge::{RunResult, Status};
-use engine::observer::EventData;
 use itertools::join;
 use releases::Release;
 use scenario::Command;
-use scenario::action::{Action, Declaration, DiskAction};
+use scenario::action::{Action, Declaration, DiskAction, ProcessAction};
+use scenario::verbs::time::Timing;
 use search::ScenarioInputs;
 use viewer::summary::{Block, whole};
 
@@ -33,11 +33,7 @@ pub(super) fn of_expected_violations(report: &RunReport) -> Vec<Block> {
     let causes: BTreeSet<_> = expected
         .flat_map(|entry| judgement.causes_of(entry))
         .collect();
-    let started = outcome.journal.iter().filter_map(|entry| match entry.data {
-        EventData::Start(release) => Some(release),
-        _ => None,
-    });
-    let started: BTreeSet<Release> = started.collect();
+    let started: BTreeSet<Release> = report.started_releases().collect();
     let releases = (!started.is_empty()).then(|| Block::step("Kafka", join(started, ", ")));
     let causes = causes.into_iter().flat_map(known_bug_steps);
     releases.into_iter().chain(causes).collect()
@@ -45,20 +41,38 @@ pub(super) fn of_expected_violations(report: &RunReport) -> Vec<Block> {
 
 /// What `--kafka` has overridden although the scenario needs it, and what it has not overridden.
 pub(super) fn of_forced_release(report: &RunReport) -> Vec<Block> {
-    let upgrade = report.overridden_upgrade().map(|(forced, target)| {
-        format!("no node is upgraded to {target}, because --kafka runs every process on {forced}")
-    });
-    let tool = report.options.release.and_then(|forced| {
-        let tool = declared_tools(report).find(|tool| tool.name() != forced.name())?;
-        Some(format!(
-            "the processes run on {forced}, but the storage tool is that of `release {tool}`, which --kafka does not override"
-        ))
+    let Some(forced) = report.options.release else {
+        return Vec::new();
+    };
+    let statements = report.scenario.all_statements();
+    let upgrade = statements
+        .iter()
+        .find_map(|line| target_release(&line.command.value))
+        .map(|target| {
+            format!(
+                "no node is upgraded to {target}, because --kafka runs every process on {forced}"
+            )
+        });
+    let tool = declared_tools(report).find(|tool| tool.name() != forced.name()).map(|tool| {
+        format!("the processes run on {forced}, but the storage tool is that of `release {tool}`, which --kafka does not override")
     });
     let name = whole(&report.source.name);
-    let notes = upgrade.into_iter().chain(tool);
-    notes
+    upgrade
+        .into_iter()
+        .chain(tool)
         .map(|note| Block::text(format!("{name}: note: {note}")))
         .collect()
+}
+
+/// The release on which a command starts nodes, if it names one.
+fn target_release(command: &Command) -> Option<Release> {
+    match command {
+        Command::Timing(Timing::Upgrade(_, target)) => Some(*target),
+        Command::Timing(Timing::Roll(roll)) => roll.release,
+        Command::Timing(Timing::Restart(_, target))
+        | Command::Action(Action::Process(ProcessAction::Start(_, target))) => *target,
+        _ => command.deferred().and_then(target_release),
+    }
 }
 
 /// The release of each `format` that takes it from a `release` line.

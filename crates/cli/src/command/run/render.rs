@@ -62,8 +62,7 @@ pub(crate) fn print_warnings(
     warnings: &[Problem],
 ) -> std::io::Result<()> {
     let (name, text) = (viewer::summary::whole(&source.name), source.masked_text());
-    let mut warnings = warnings.iter();
-    warnings.try_for_each(|warning| {
+    warnings.iter().try_for_each(|warning| {
         console.notify(&warning_text(
             &name,
             (&text, &FileLines::default()),

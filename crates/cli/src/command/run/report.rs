@@ -5,14 +5,13 @@ use std::collections::BTreeMap;
 use campaign::runs_hash;
 use engine::describe::{escape_unprintable, shell};
 use engine::judge::{Batch, Checks, Conclusion, FailureKey, KnownBugsHit, RunKind, RunResult};
-use engine::observer::JournalEntry;
+use engine::observer::{EventData, JournalEntry};
 use engine::playback::{Files, Options, Refusals, ScenarioOutcome, States, convert_scenario};
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
 use releases::Release;
-use scenario::action::{Action, ProcessAction};
 use scenario::old::with_version_line;
-use scenario::{Command, Problem, Scenario};
+use scenario::{Problem, Scenario};
 
 use super::insertion::FileLines;
 use super::seed_measurements::SeedMeasurements;
@@ -79,10 +78,12 @@ impl SeedRuns {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, serde::Serialize)]
 pub(crate) struct SeedFailure {
-    pub(crate) message: String,
-    pub(crate) causes: Vec<String>,
+    pub(super) seed: u64,
+    #[serde(rename = "failure")]
+    pub(super) message: String,
+    pub(super) known_bugs: Vec<String>,
 }
 
 /// The runs of an HTML report. The page opens the first one, so the failed seeds come first, by their number.
@@ -92,8 +93,11 @@ pub(crate) fn all_runs(reports: &[RunReport]) -> Vec<&RunReport> {
     runs.sort_by_key(|run| run.seed);
     // A scenario's own run can be that of a seed, and would then be compared with itself.
     let is_repeated = |report: &&RunReport| {
-        let mut examples = report.seed_runs.iter().flat_map(SeedRuns::failed_runs);
-        examples.any(|run| run.outcome.hash == report.outcome.hash)
+        report
+            .seed_runs
+            .iter()
+            .flat_map(SeedRuns::failed_runs)
+            .any(|run| run.outcome.hash == report.outcome.hash)
     };
     runs.extend(reports.iter().filter(|report| !is_repeated(report)));
     runs.extend(seeds().flat_map(|seeds| &seeds.outcome_runs));
@@ -107,18 +111,6 @@ pub(crate) enum Change {
     Introduced,
     Fixed,
     Shared,
-}
-
-/// The release on which a command starts nodes, if it names one.
-fn target_release(command: &Command) -> Option<Release> {
-    use scenario::verbs::time::Timing::{Restart, Roll, Upgrade};
-    match command {
-        Command::Timing(Upgrade(_, target)) => Some(*target),
-        Command::Timing(Roll(roll)) => roll.release,
-        Command::Timing(Restart(_, target))
-        | Command::Action(Action::Process(ProcessAction::Start(_, target))) => *target,
-        _ => command.deferred().and_then(target_release),
-    }
 }
 
 impl RunReport {
@@ -160,14 +152,12 @@ impl RunReport {
     pub(crate) fn arguments(&self, seed: Option<u64>) -> String {
         let seed = seed.map_or_default(|seed| format!("--seed {seed}"));
         let file = shell::path(&self.source.path);
-        let inserted = self.inserted.as_ref().map(|commands| {
-            let redacted: Vec<String> =
-                commands.split(';').map(scenario::without_secrets).collect();
-            format!(" --insert {}", shell::path(redacted.join(";")))
+        let inserted = self.inserted.as_ref().map_or_default(|commands| {
+            let redacted = itertools::join(commands.split(';').map(scenario::without_secrets), ";");
+            format!(" --insert {}", shell::path(redacted))
         });
         let arguments = format!(
-            "{seed}{}{}{}{} {file}",
-            inserted.unwrap_or_default(),
+            "{seed}{inserted}{}{}{} {file}",
             self.flags,
             outcomes::flags(&self.options),
             crate::jars_args::binding_flags(&self.jars)
@@ -177,12 +167,11 @@ impl RunReport {
 
     /// One table row for each distinct outcome of `--seeds`.
     pub(crate) fn outcomes(&self) -> Vec<Row> {
-        let rows = self.seed_runs.iter().flat_map(|seeds| {
+        self.seed_runs.as_ref().map_or_default(|seeds| {
             seeds
                 .outcomes
                 .rows(|seed| format!("{} --transcript", self.repeat_command(Some(*seed))))
-        });
-        rows.collect()
+        })
     }
 
     /// The groups of `--observe`.
@@ -194,13 +183,6 @@ impl RunReport {
         crate::command::observe::groups(&self.options.questions, runs, |seed| {
             self.repeat_command(Some(*seed))
         })
-    }
-
-    /// The release of `--kafka`, and the first release on which a command of the scenario would start a node.
-    pub(crate) fn overridden_upgrade(&self) -> Option<(Release, Release)> {
-        let mut statements = self.scenario.all_statements().into_iter();
-        let target = statements.find_map(|line| target_release(&line.command.value));
-        self.options.release.zip(target)
     }
 
     /// What a reader should know about single lines. Unlike a warning, it never fails the run.
@@ -217,6 +199,17 @@ impl RunReport {
         let has_violation = self.outcome.unexpected_violations().next().is_some();
         let of_version = scenario::old::notes(&self.scenario, has_violation);
         phase.into_iter().chain(of_run).chain(of_version).collect()
+    }
+
+    /// The release of each process that has started.
+    pub(super) fn started_releases(&self) -> impl Iterator<Item = Release> {
+        self.outcome
+            .journal
+            .iter()
+            .filter_map(|entry| match entry.data {
+                EventData::Start(release) => Some(release),
+                _ => None,
+            })
     }
 
     /// The number of warnings in this run and in those of `--seeds`.
@@ -238,7 +231,7 @@ impl RunReport {
     pub(crate) fn cause_lines(&self) -> Vec<String> {
         let line = |entry: &JournalEntry| {
             let text = match entry.data {
-                engine::observer::EventData::Format => entry.description(),
+                EventData::Format => entry.description(),
                 _ => entry.to_string(),
             };
             format!("{:>12}  {text}", entry.at.to_string())
@@ -268,9 +261,9 @@ impl RunReport {
     pub(crate) fn has_real_node(&self) -> bool {
         self.outcome
             .judgement
-            .checks()
-            .skipped()
-            .any(|skip| skip == invariants::Skip::RealNode)
+            .check_summary()
+            .skipped
+            .contains(&invariants::Skip::RealNode)
     }
 
     /// The verdicts of this run and of those of `--seeds`.
@@ -354,6 +347,15 @@ pub(crate) fn reproducer(
 ) -> String {
     as_file(text, options, loaded, Refusals::OfRequestsFail)
         .unwrap_or_else(|| with_version_line(text))
+}
+
+/// A scenario that has no file, and loads none.
+pub(crate) fn unsaved(name: &str, text: String) -> ScenarioText {
+    ScenarioText {
+        path: name.into(),
+        name: name.to_owned(),
+        text,
+    }
 }
 
 pub(crate) fn with_text(source: &ScenarioText, text: &str) -> ScenarioText {

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use determinism::Time;
 use engine::Measurements;
-use scenario::LineColumn;
 
 use super::distribution::Distribution;
+use crate::output::line_at;
 
 /// The measurements of all seeds. They do not depend on the order in which the seeds are added.
 #[derive(Debug, Default)]
@@ -48,9 +48,8 @@ impl SeedMeasurements {
         &self,
         text: &'a str,
     ) -> impl Iterator<Item = (usize, &'a str, &Distribution)> {
-        self.waits.iter().map(move |((start, end), times)| {
-            let line = LineColumn::from_offset(text, *start).line;
-            (line, &text[*start..*end], times)
-        })
+        self.waits
+            .iter()
+            .map(move |((start, end), times)| (line_at(text, *start), &text[*start..*end], times))
     }
 }

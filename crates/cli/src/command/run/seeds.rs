@@ -4,19 +4,20 @@ use std::ops::ControlFlow;
 
 use campaign::Seeds;
 use campaign::jobs::Jobs;
-use engine::Measurements;
 use engine::judge::{FailureKey, RunKind, Transcript};
 use engine::playback::{Options, ScenarioOutcome};
 use files::loader::Loader;
+use indicatif::ProgressBar;
 use releases::RuleChange;
 use scenario::{Problem, Scenario};
 use search::ScenarioInputs;
 use terminal::catch_interrupt;
 
-use super::execution::{loader, rerun, without_tracing};
+use super::execution::{find_causes, loader, rerun, run_once, without_tracing};
 use super::report::{RunReport, SeedFailure, SeedRuns, with_text};
 use super::timed_faults;
 use crate::command::outcomes;
+use crate::output::line_at;
 
 const MAX_SEEDS: u64 = 1_000_000;
 
@@ -28,30 +29,23 @@ pub(super) fn parse_seeds(text: &str) -> Result<Seeds, String> {
     })
 }
 
-/// Reruns each scenario with these seeds, and stores the results in its report.
-pub(super) fn run_all(reports: &mut [RunReport], seeds: Seeds, jobs: &Jobs, on_seed: &dyn Fn()) {
-    for report in reports {
-        let mut runs = SeedRuns::default();
-        let run = |seed| (seed, run_seed(report, seed));
-        let on_result = |(seed, result)| {
-            on_seed();
-            runs.add(report, seed, result);
-            ControlFlow::Continue(())
-        };
-        runs.run_count = jobs.stream(seeds.from..seeds.to, || true, run, on_result);
-        runs.batch.is_incomplete = runs.run_count < seeds.count();
-        report.seed_runs = Some(runs);
-        timed_faults::compare_with_seeds(report);
-    }
+/// Reruns a scenario with these seeds, and stores the results in its report.
+pub(super) fn run_all(report: &mut RunReport, seeds: Seeds, jobs: &Jobs, progress: &ProgressBar) {
+    let mut runs = SeedRuns::default();
+    let run = |seed| (seed, run_seed(report, seed));
+    let on_result = |(seed, result)| {
+        progress.inc(1);
+        runs.add(report, seed, result);
+        ControlFlow::Continue(())
+    };
+    runs.run_count = jobs.stream(seeds.from..seeds.to, || true, run, on_result);
+    runs.batch.is_incomplete = runs.run_count < seeds.count();
+    report.seed_runs = Some(runs);
+    timed_faults::compare_with_seeds(report);
 }
 
 impl SeedRuns {
-    fn add(
-        &mut self,
-        report: &RunReport,
-        seed: u64,
-        result: Result<(ScenarioOutcome, Measurements), Problem>,
-    ) {
+    fn add(&mut self, report: &RunReport, seed: u64, result: Result<ScenarioOutcome, Problem>) {
         let describe = |problem: &Problem| {
             let mut problem = problem.clone().with_line(&report.source.text);
             problem.line = problem.line.and_then(|line| report.lines.number(line));
@@ -62,7 +56,7 @@ impl SeedRuns {
                 RunKind::failed(FailureKey::of_line(problem.span.start)),
                 Some(describe(problem)),
             ),
-            Ok((ScenarioOutcome { judgement, .. }, _)) => {
+            Ok(ScenarioOutcome { judgement, .. }) => {
                 let violation = judgement
                     .first_failure()
                     .map(|entry| entry.violation.to_string());
@@ -73,18 +67,25 @@ impl SeedRuns {
             }
         };
         if let Some((key, message)) = kind.first_failure().zip(message) {
-            let causes = key.names();
-            self.failed.insert(seed, SeedFailure { message, causes });
+            let known_bugs = key.names();
+            self.failed.insert(
+                seed,
+                SeedFailure {
+                    seed,
+                    message,
+                    known_bugs,
+                },
+            );
         }
         if kind.first_failure().is_none() {
             self.first_passing.get_or_insert(seed);
         }
         self.batch.add(seed, kind);
-        let Ok((outcome, measurements)) = result else {
+        let Ok(outcome) = result else {
             return;
         };
         self.outcomes.add(&outcome, seed);
-        self.measurements.add(&measurements);
+        self.measurements.add(&outcome.measurements);
         for offset in &outcome.judgement.policy.timed_faults {
             *self.missed_faults.entry(*offset).or_default() += 1;
         }
@@ -119,11 +120,12 @@ pub(super) fn unused_changes(
                 .iter()
                 .flat_map(|seeds| seeds.from..seeds.to)
                 .map(|seed| report.scenario.with_schedule(seed));
-            let mut scenarios = std::iter::once(report.scenario.clone()).chain(reseeded);
-            scenarios.any(|scenario| {
-                hash(&scenario, &report.options)
-                    != hash(&scenario, &outcomes::revert_rule(&report.options, id))
-            })
+            std::iter::once(report.scenario.clone())
+                .chain(reseeded)
+                .any(|scenario| {
+                    hash(&scenario, &report.options)
+                        != hash(&scenario, &outcomes::revert_rule(&report.options, id))
+                })
         })
     })
 }
@@ -137,18 +139,17 @@ fn set_policy(report: &RunReport, outcome: &mut ScenarioOutcome) {
 }
 
 /// Runs one seed. The error is a command that cannot be executed.
-fn run_seed(report: &RunReport, seed: u64) -> Result<(ScenarioOutcome, Measurements), Problem> {
+fn run_seed(report: &RunReport, seed: u64) -> Result<ScenarioOutcome, Problem> {
     let scenario = report.scenario.with_schedule(seed);
     let mut options = without_tracing(&report.options);
     options.is_timed = true;
     let mut outcome = engine::playback::run(&scenario, &options, &mut loader(report))?;
-    let measurements = std::mem::take(&mut outcome.measurements);
     // Drop the journal and the final node states (`left`), because results are buffered until earlier seeds finish.
     (outcome.journal, outcome.final_states) = Default::default();
     set_policy(report, &mut outcome);
     ScenarioInputs::new(&scenario, &report.options, &report.loaded)
         .attribute(&mut outcome.judgement, outcome.events);
-    Ok((outcome, measurements))
+    Ok(outcome)
 }
 
 /// Runs the first seed of each kind of failure once more, with all details, and one that passes. For a report, it adds one seed of each other outcome.
@@ -156,18 +157,18 @@ pub(super) fn add_examples(report: &mut RunReport, is_for_report: bool) {
     let Some(mut seeds) = report.seed_runs.take() else {
         return;
     };
-    let example = |report: &RunReport, seed| catch_interrupt(|| example(report, seed)).flatten();
+    let example = |seed| catch_interrupt(|| example(report, seed)).flatten();
     for group in seeds.batch.failures().into_values() {
-        let run = example(report, group.example);
+        let run = example(group.example);
         seeds.examples.extend(run.map(|run| (group.example, run)));
     }
     if !seeds.examples.is_empty() && !report.outcome.expectations_hold() {
-        let passing = seeds.first_passing.and_then(|seed| example(report, seed));
+        let passing = seeds.first_passing.and_then(example);
         seeds.outcome_runs.extend(passing);
     }
     for (outcome, seed) in seeds.outcomes.first_runs().filter(|_| is_for_report) {
         if seeds.runs().all(|run| run.outcome.bootstrap != *outcome) {
-            seeds.outcome_runs.extend(example(report, *seed));
+            seeds.outcome_runs.extend(example(*seed));
         }
     }
     report.seed_runs = Some(seeds);
@@ -177,7 +178,7 @@ fn example(report: &RunReport, seed: u64) -> Option<RunReport> {
     let source = with_text(&report.source, &report.source.text);
     let mut loader = Loader::for_scenario(&source.path);
     let input = (source, report.lines.clone(), &report.jars[..]);
-    let mut run = super::execution::run_once(
+    let mut run = run_once(
         input,
         &report.options,
         &mut loader,
@@ -186,7 +187,7 @@ fn example(report: &RunReport, seed: u64) -> Option<RunReport> {
     )
     .ok()?;
     set_policy(report, &mut run.outcome);
-    super::execution::find_causes(&mut run, loader);
+    find_causes(&mut run, loader);
     run.inserted.clone_from(&report.inserted);
     run.flags.clone_from(&report.flags);
     let title = run.outcome.title.as_ref().unwrap_or(&run.source.name);
@@ -202,8 +203,8 @@ pub(super) fn ignore_timing_mismatches(report: &mut RunReport) {
     let mismatches = report
         .outcome
         .remove_timing_mismatches(&report.scenario, &mut search::file_loader(&report.loaded));
-    let lines = mismatches.iter().map(|mismatch| {
-        scenario::LineColumn::from_offset(&report.source.text, mismatch.span.start).line
-    });
-    report.timing_lines = lines.collect();
+    report.timing_lines = mismatches
+        .iter()
+        .map(|mismatch| line_at(&report.source.text, mismatch.span.start))
+        .collect();
 }

@@ -4,12 +4,12 @@ mod cell;
 mod rows;
 mod scenario_cell;
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
 use engine::describe::counted;
 use engine::judge::Batch;
 use files::json::Secrets;
+use itertools::Itertools as _;
 use serde_json::{Value, json};
 use terminal::{CommandError, Console, Exit};
 use viewer::summary::{Block, Summary, whole};
@@ -21,6 +21,7 @@ use crate::command::observe::{self, Group};
 use crate::command::run::html::HtmlOptions;
 use crate::command::run::measurements::seconds;
 use crate::command::run::report::RunReport;
+use crate::output::nonzero;
 use crate::problems::acceptance_steps;
 use crate::vary::VaryArgs;
 use crate::verdict::junit::Case;
@@ -59,10 +60,8 @@ impl Table<'_> {
 
     /// Each combination that could be set up counts as one run.
     fn batch(&self) -> Batch {
-        let (mut batch, cells) = (
-            Batch::default(),
-            self.cells.iter().filter(|cell| cell.is_set_up),
-        );
+        let mut batch = Batch::default();
+        let cells = self.cells.iter().filter(|cell| cell.is_set_up);
         for cell in cells.clone() {
             batch.add((), cell.batch.as_one_run());
             batch.is_incomplete |= cell.batch.is_incomplete;
@@ -111,7 +110,7 @@ impl Table<'_> {
                 && observed[index] == observed[other]
                 && lines.iter().all(is_close)
         };
-        let mut rows = rows::merge(&self.lengths(), &are_alike);
+        let mut rows = rows::merge(0, &self.lengths(), &are_alike);
         rows.retain(|row| row.members[0] < cells.len());
         rows
     }
@@ -121,11 +120,10 @@ impl Table<'_> {
         let all: Vec<&Group> = self.cells.iter().flat_map(|cell| &cell.observed).collect();
         let words = observe::Words::telling_apart(&all);
         let text = |cell: &Cell| {
-            let groups = cell.observed.iter();
-            itertools::join(
-                groups.map(|group| format!("{}: {}", group.count, words.of(group))),
-                "; ",
-            )
+            cell.observed
+                .iter()
+                .map(|group| format!("{}: {}", group.count, words.of(group)))
+                .join("; ")
         };
         self.cells.iter().map(text).collect()
     }
@@ -154,10 +152,12 @@ impl Table<'_> {
                     .members
                     .iter()
                     .filter_map(|at| self.cells[*at].time(wait.line));
-                let ends = [times.clone().min(), times.max()];
-                let mut ends: Vec<String> = ends.into_iter().flatten().map(seconds).collect();
-                ends.dedup();
-                ends.join("..")
+                [times.clone().min(), times.max()]
+                    .into_iter()
+                    .flatten()
+                    .map(seconds)
+                    .dedup()
+                    .join("..")
             };
             let values = ranges.map(|(axis, range)| rows::describe(axis, range.clone()).into());
             let others = (has_causes.then_some(verdict.headline).into_iter())
@@ -193,12 +193,10 @@ impl Table<'_> {
         let unset = self.cells.iter().filter(|cell| !cell.is_set_up).count();
         let mut parts =
             Vec::from_iter((batch.results().total() > 0).then(|| batch.results().to_string()));
-        for (count, label) in [
+        parts.extend(nonzero([
             (unset, "cannot be set up"),
             (count - self.cells.len(), "did not run"),
-        ] {
-            parts.extend((count > 0).then(|| format!("{count} {label}")));
-        }
+        ]));
         let (file, all) = (whole(self.file), counted(count as u64, "combination"));
         let mut summary = headline(batch, format!("{file}: of {all}, {}", parts.join(", ")));
         if unset > 0 {
@@ -214,18 +212,19 @@ impl Table<'_> {
         run: &dyn Fn(usize) -> Option<usize>,
     ) -> Summary {
         let repeat = |at: &usize| Block::command("repeat", &self.cells[*at].repeat_command);
-        let mut seen = BTreeSet::new();
-        let mut distinct: Vec<usize> = rows.iter().map(|row| row.members[0]).collect();
-        distinct.retain(|at| seen.insert(&self.cells[*at].cause));
-        distinct.sort_by_key(|at| !self.cells[*at].has_failed());
-        let mut problems = distinct.into_iter().filter_map(|at| {
-            let cell = &self.cells[at];
-            let mut problem = cell.problem.clone()?;
-            problem.headline = format!("{}: {}", cell.combination, problem.headline);
-            problem.run = run(at);
-            problem.blocks.retain(|block| *block != repeat(&at));
-            Some(problem)
-        });
+        let mut problems = rows
+            .iter()
+            .map(|row| row.members[0])
+            .unique_by(|at| &self.cells[*at].cause)
+            .sorted_by_key(|at| !self.cells[*at].has_failed())
+            .filter_map(|at| {
+                let cell = &self.cells[at];
+                let mut problem = cell.problem.clone()?;
+                problem.headline = format!("{}: {}", cell.combination, problem.headline);
+                problem.run = run(at);
+                problem.blocks.retain(|block| *block != repeat(&at));
+                Some(problem)
+            });
         let failed = rows
             .iter()
             .filter(|row| self.cells[row.members[0]].has_failed());
@@ -255,13 +254,15 @@ impl Table<'_> {
     }
 
     fn cases(&self) -> Vec<Case> {
-        let cases = self.cells.iter().map(|cell| Case {
-            name: cell.combination.to_string(),
-            exit: cell.is_set_up.then(|| exit_status(&cell.batch)),
-            summary: (cell.verdict().with_all(cell.problem.clone()))
-                .with(Block::command("repeat", &cell.repeat_command)),
-        });
-        cases.collect()
+        self.cells
+            .iter()
+            .map(|cell| Case {
+                name: cell.combination.to_string(),
+                exit: cell.is_set_up.then(|| exit_status(&cell.batch)),
+                summary: (cell.verdict().with_all(cell.problem.clone()))
+                    .with(Block::command("repeat", &cell.repeat_command)),
+            })
+            .collect()
     }
 
     /// Gives the verdict, and writes the `report` with the first run of each row.

@@ -22,23 +22,22 @@ fn is_fault(command: &Command) -> bool {
 
 /// The byte offsets of the faults that have met nothing in a run of `scenario`.
 pub(super) fn missed(scenario: &Scenario, outcome: &ScenarioOutcome) -> BTreeSet<usize> {
-    let commands = outcome
+    let statements = scenario.all_statements();
+    outcome
         .ineffective
         .iter()
-        .filter(|command| command.has_met_nothing());
-    let mut offsets: BTreeSet<usize> = commands.map(|command| command.problem.span.start).collect();
-    offsets.retain(|offset| {
-        let mut commands = scenario
-            .all_statements()
-            .into_iter()
-            .map(|line| &line.command);
-        commands.any(|command| command.span.start == *offset && is_fault(&command.value))
-    });
-    offsets
+        .filter(|command| command.has_met_nothing())
+        .map(|command| command.problem.span.start)
+        .filter(|offset| {
+            statements
+                .iter()
+                .any(|line| line.command.span.start == *offset && is_fault(&line.command.value))
+        })
+        .collect()
 }
 
 /// Lets these faults of a run meet nothing.
-pub(super) fn excuse(outcome: &mut ScenarioOutcome, offsets: BTreeSet<usize>) {
+fn excuse(outcome: &mut ScenarioOutcome, offsets: BTreeSet<usize>) {
     let mut policy = outcome.judgement.policy.clone();
     policy.timed_faults = offsets;
     outcome.set_policy(policy);
@@ -80,14 +79,19 @@ pub(super) fn notes(report: &RunReport) -> Vec<Problem> {
         )
     };
     let Some(seeds) = &report.seed_runs else {
-        let offsets = report.outcome.judgement.policy.timed_faults.iter();
-        return offsets
+        return report
+            .outcome
+            .judgement
+            .policy
+            .timed_faults
+            .iter()
             .map(|offset| note(*offset, "with this seed".to_owned()))
             .collect();
     };
     let total = counted(seeds.run_count, "seed");
-    let faults = seeds.missed_faults.iter();
-    faults
+    seeds
+        .missed_faults
+        .iter()
         .map(|(offset, count)| note(*offset, format!("in {count} of {total}")))
         .collect()
 }

@@ -3,7 +3,7 @@
 use engine::playback::Options;
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
-use terminal::{CommandError, Console, Exit, Style, catch_interrupt, progress_bar};
+use terminal::{CommandError, Console, Exit, catch_interrupt, progress_bar};
 
 use super::report::RunReport;
 use super::seed_measurements::SeedMeasurements;
@@ -38,27 +38,20 @@ pub(super) fn run(
                 .refused_cell(options)
                 .filter(|_| args.jars.bound.is_empty());
             progress.inc(1);
-            refused
-                .map(Box::new)
-                .map_or_else(|| Ok(args.first_run(options, variant)), Err)
+            match refused {
+                Some(cell) => Err(Box::new(cell)),
+                None => Ok(args.first_run(options, variant)),
+            }
         });
         for (variant, first) in chunk.iter().zip(firsts) {
-            let repeat_command = variant.run_command();
             let cell = match first {
                 None => None,
-                Some(Err(refused)) => Some(Cell {
-                    repeat_command,
-                    ..*refused
-                }),
+                Some(Err(refused)) => Some(*refused),
                 Some(Ok(report)) => match report? {
-                    Err(problem) => Some(Cell {
-                        repeat_command,
-                        ..variant.unfinished_cell(&problem.render(Style::Plain))
-                    }),
+                    Err(problem) => Some(variant.invalid_cell(&problem)),
                     Ok(mut report) => {
                         if let Some(seeds) = args.seeds {
-                            let reports = std::slice::from_mut(&mut report);
-                            seeds::run_all(reports, seeds, &jobs, &|| progress.inc(1));
+                            seeds::run_all(&mut report, seeds, &jobs, &progress);
                         }
                         catch_interrupt(|| cell(args, variant, report))
                     }
@@ -75,7 +68,10 @@ pub(super) fn run(
         vary: &args.vary,
         cells,
     };
-    let report = (args.report.as_deref()).map(|file| (file, Secrets::shown_if(args.show_secrets)));
+    let report = args
+        .report
+        .as_deref()
+        .map(|file| (file, Secrets::shown_if(args.show_secrets)));
     table.give((&args.output, &args.accept.accept), report, console)
 }
 
@@ -86,22 +82,30 @@ fn cell(args: &RunArgs, variant: &Variant, mut report: RunReport) -> Cell {
         batch = seeds.batch.without_examples();
         batch.add_many((), report.batch().as_one_run(), 0);
     }
-    let changes = outcomes::requested_rules(&report.options);
-    let injected = &report.options.bug_overrides.with;
-    let unused = if changes.is_empty() && injected.is_empty() {
-        Vec::new()
-    } else {
+    let options = &report.options;
+    let injected = &options.bug_overrides.with;
+    let has_changes = !injected.is_empty()
+        || options
+            .release
+            .is_some_and(|release| !release.changes().is_empty());
+    let unused = if has_changes {
         seeds::unused_changes(std::slice::from_ref(&report), args.seeds, injected)
+    } else {
+        Vec::new()
     };
     seeds::add_examples(&mut report, false);
 
-    let failed_seed =
-        (report.seed_runs.as_ref()).and_then(|seeds| seeds.failed.keys().next().copied());
+    let failed_seed = report
+        .seed_runs
+        .as_ref()
+        .and_then(|seeds| seeds.failed.keys().next().copied());
     let mut cell = Cell {
         problem: findings::worst(&report),
         waits: waits(&report),
         observed: report.observed(),
-        unused: outcomes::doubts(&unused, &changes).into_iter().collect(),
+        unused: outcomes::doubts_of(&unused, &report.options)
+            .into_iter()
+            .collect(),
         repeat_command: report.repeat_command(failed_seed.or(args.schedule)),
         ..variant.cell(batch, "seed")
     };
@@ -125,12 +129,12 @@ fn waits(report: &RunReport) -> Vec<Wait> {
         .as_ref()
         .map_or(&own, |seeds| &seeds.measurements);
     let text = report.display_text();
-    let waits = measurements
+    measurements
         .lines(&text)
         .map(|(line, command, times)| Wait {
             line,
             command: command.to_owned(),
             median_us: times.figures()[1],
-        });
-    waits.collect()
+        })
+        .collect()
 }

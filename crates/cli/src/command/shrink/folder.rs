@@ -7,13 +7,13 @@ use campaign::jobs::Jobs;
 use engine::describe::counted;
 use files::scenarios;
 use serde::Serialize;
-use terminal::{CommandError, Console, Detail, Exit};
+use terminal::{CommandError, Console, Exit, catch_interrupt};
 use viewer::summary::{Block, Summary, Table, Tone};
 
 use super::result::shrink;
 use crate::command::rerun_args::RerunArgs;
 use crate::output::reject;
-use crate::output_args::OutputFormat;
+use crate::output_args::OutputArgs;
 use crate::problems::impact;
 
 #[derive(Serialize)]
@@ -31,8 +31,9 @@ struct Row {
 pub(super) fn shrink_folder(
     folder: &Path,
     rerun: &RerunArgs,
-    (jobs, max_events): (&Jobs, u64),
-    format: OutputFormat,
+    jobs: &Jobs,
+    max_events: u64,
+    output: &OutputArgs,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let sources = scenarios::find(&[folder.to_owned()])?;
@@ -40,15 +41,11 @@ pub(super) fn shrink_folder(
     for source in sources {
         let (source, lines) = &rerun.apply(source)?;
         let started_at = Instant::now();
-        let shrunk = match shrink((source, lines), &[], jobs, max_events) {
-            Ok(shrunk) => shrunk,
-            Err(problem) => return reject(console, &problem),
-        };
-        if jobs.interrupted() {
-            break;
-        }
-        let Some(shrunk) = shrunk else {
-            continue;
+        let shrunk = match catch_interrupt(|| shrink(source, lines, &[], jobs, max_events)) {
+            Some(Err(problem)) => return reject(console, &problem),
+            _ if jobs.interrupted() => break,
+            Some(Ok(Some(shrunk))) => shrunk,
+            _ => continue,
         };
         let seconds = started_at.elapsed().as_secs_f64();
         rows.push(Row {
@@ -62,12 +59,7 @@ pub(super) fn shrink_folder(
             result: shrunk.judgement.result().name(),
         });
     }
-    match format {
-        OutputFormat::Json => files::json::print(console, &rows)?,
-        OutputFormat::Text => {
-            console.print(&summary(&rows, total, jobs.interrupted()), Detail::Brief)?;
-        }
-    }
+    output.print(console, &summary(&rows, total, jobs.interrupted()), &rows)?;
     Ok(Exit::interrupted_if(jobs.interrupted()))
 }
 

@@ -2,7 +2,6 @@
 
 use engine::describe::counted;
 use engine::judge::{JudgedViolation, Judgement, RunResult};
-use engine::playback::Options;
 use serde_json::{Value, json};
 use viewer::summary::{Block, Summary, Tone, whole};
 
@@ -75,11 +74,7 @@ fn problem(judgement: &Judgement, entry: &JudgedViolation, text: &str) -> Proble
     let mut problem = ProblemDescription::of(judgement, entry);
     problem.is_accepted = false;
     if let Ok(scenario) = scenario::parse(text) {
-        let (options, files) = (Options::default(), search::InputFiles::new());
-        problem.try_remedies(
-            search::ScenarioInputs::new(&scenario, &options, &files),
-            &entry.violation,
-        );
+        problem.try_remedies_on(&scenario, &entry.violation);
     }
     problem
 }
@@ -119,7 +114,9 @@ pub(super) fn document(
     scenario: &str,
     interrupted: bool,
 ) -> Value {
-    let violation = (shrunk.violation.as_ref())
+    let violation = shrunk
+        .violation
+        .as_ref()
         .map(|entry| files::json::violation_with_bugs(&entry.violation, &shrunk.bugs));
     json!({
         "file": file,

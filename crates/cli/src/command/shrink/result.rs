@@ -10,7 +10,7 @@ use files::scenarios::ScenarioText;
 use releases::Release;
 use scenario::Scenario;
 use search::{ScenarioInputs, ShrunkScenario, shrink_expectation};
-use terminal::{catch_interrupt, with_progress};
+use terminal::with_progress;
 
 use super::shrinker::{Shrinker, filter_for};
 use crate::command::run::insertion::FileLines;
@@ -55,18 +55,10 @@ impl ShrinkResult {
     }
 }
 
-/// Shrinks the scenario's failure. Returns `None` if nothing fails, or if Ctrl-C came before the search.
+/// Shrinks the scenario's failure. Returns `None` if nothing fails.
 pub(super) fn shrink(
-    input: (&ScenarioText, &FileLines),
-    jar_releases: &[Release],
-    jobs: &Jobs,
-    max_events: u64,
-) -> Result<Option<ShrinkResult>, LocatedProblem> {
-    catch_interrupt(|| judge_and_shrink(input, jar_releases, jobs, max_events)).unwrap_or(Ok(None))
-}
-
-fn judge_and_shrink(
-    (source, lines): (&ScenarioText, &FileLines),
+    source: &ScenarioText,
+    lines: &FileLines,
     jar_releases: &[Release],
     jobs: &Jobs,
     max_events: u64,
@@ -76,12 +68,11 @@ fn judge_and_shrink(
     let locate = |problem| lines.locate(source, problem);
     let options = Options::default();
     let inputs = ScenarioInputs::new(&scenario, &options, &loaded);
-    let message = format!("looking for a shorter {}", escape_unprintable(&source.name));
     let shrinker = Shrinker {
         jobs,
         max_events,
         deadline: None,
-        message,
+        message: format!("looking for a shorter {}", escape_unprintable(&source.name)),
     };
     let judgement = with_progress("finding the failure and its cause", || {
         inputs.judge_up_to_error()
@@ -93,13 +84,9 @@ fn judge_and_shrink(
     } else {
         Status::Failed
     };
-    let violations = judgement
-        .violations()
-        .filter(|entry| judgement.status(entry) == status);
-    let Some(target) = violations.min_by_key(|entry| {
-        let is_known = entry.causes.iter().flatten().next().is_some();
-        (is_known, entry.violation.at)
-    }) else {
+    let rank =
+        |entry: &&JudgedViolation| (!judgement.causes_of(entry).is_empty(), entry.violation.at);
+    let Some(target) = judgement.with_status(status).min_by_key(rank) else {
         let shrunk = shrinker.with_progress(|find_first| {
             shrink_expectation(&scenario, &loaded, find_first, max_events)
         });
@@ -125,7 +112,7 @@ fn judge_and_shrink(
             judgement: judgement.clone(),
         }));
     };
-    let bugs = target.causes.clone().unwrap_or_default();
+    let bugs = judgement.causes_of(target);
     let violations = judgement.violations().map(|entry| &entry.violation);
     let filter = filter_for(&target.violation, violations);
     let shrunk = shrinker.run(&scenario, &loaded, (filter, &bugs));

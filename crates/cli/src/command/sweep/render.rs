@@ -14,7 +14,7 @@ use crate::command::findings::{Answer, lost_responses};
 use crate::output::{joined, strings, without_empty};
 use crate::verdict::BatchDocument;
 
-pub(super) fn summary(results: &Results<'_>, unused_rules: &[String]) -> Summary {
+pub(super) fn summary(results: &Results<'_>) -> Summary {
     let answer = Answer {
         file: &results.source.name,
         noun: "run",
@@ -22,12 +22,13 @@ pub(super) fn summary(results: &Results<'_>, unused_rules: &[String]) -> Summary
         findings: &results.findings,
         checks: &results.outcomes.checks,
         outcomes: &results.outcome_rows(),
-        unused_rules,
+        unused_rules: &results.unused_rules,
         unmet_liveness: results.sweep.unmet_liveness_property(),
     };
     let summary = answer.summary(&verdict(results), &|trigger| {
-        let mut shown = results.reported_groups().into_iter();
-        shown.position(|group| results.repeat_command(&group.trial) == trigger.repeat_command)
+        results
+            .reported_groups()
+            .position(|group| results.repeat_command(&group.trial) == trigger.repeat_command)
     });
     let advice = (results.planned == 0 && !results.findings.fails_without_fault()).then(|| {
         let text = "Let the scenario run after its `start`, as with `run until stable`. A sole node sends no message.";
@@ -132,11 +133,7 @@ fn group_document(results: &Results<'_>, group: &Group<'_>) -> Value {
     joined([ending, json!(BatchDocument::of(&group.batch)), details])
 }
 
-pub(super) fn document(
-    results: &Results<'_>,
-    jars: Option<&JarsCaveats>,
-    unused_rules: &[String],
-) -> Value {
+pub(super) fn document(results: &Results<'_>, jars: Option<&JarsCaveats>) -> Value {
     let groups = results.groups.iter();
     let endings = json!({
         "file": results.source.name,
@@ -151,7 +148,7 @@ pub(super) fn document(
         "runs_with_added_wait": results.waiting_runs,
         "runs_with_repeated_request": results.retrying_runs,
         "interrupted": results.batch.is_incomplete,
-        "rules_not_consulted": unused_rules,
+        "rules_not_consulted": results.unused_rules,
     });
     joined([without_empty(endings, &["observed"]), json!(jars), totals])
 }

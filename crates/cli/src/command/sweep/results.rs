@@ -8,21 +8,22 @@ use engine::describe::shell;
 use engine::judge::{Batch, Doubt, FailureKey, RunKind, RunResult};
 use files::scenarios::ScenarioText;
 use itertools::Itertools;
-use releases::Release;
-use scenario::{LineColumn, Problem, Scenario, Span};
+use scenario::{Problem, Scenario, Span};
 use search::{Sweep, SweepOutcome, SweepPoint, SweepTrial};
 use terminal::progress_bar;
 use viewer::summary::Block;
 
+use super::args::SweepArgs;
 use crate::command::findings::{Finding, Findings, Trigger};
 use crate::command::outcomes::{self, Tally};
+use crate::output::{insertion_line, line_at};
 use crate::problems::FailedLine;
+use crate::vary::Variant;
 
 /// The number of runs per worker thread in each chunk of fault injection points.
 const RUNS_PER_JOB: usize = 8;
 
 /// The runs with the same result and the same `causes`, which are ids of known Kafka bugs.
-#[derive(Clone)]
 pub(super) struct Group<'a> {
     pub(super) batch: Batch,
     /// The first violation of the first run, even if it is accepted or expected.
@@ -40,11 +41,6 @@ pub(super) struct Group<'a> {
 impl Group<'_> {
     pub(super) fn has_failed(&self) -> bool {
         self.trial.run.outcome.is_failure()
-    }
-
-    /// False if the fault keeps a command from executing.
-    fn has_run(&self) -> bool {
-        !matches!(self.trial.run.outcome, SweepOutcome::Stuck(_))
     }
 
     pub(super) fn is_unacknowledged(&self) -> bool {
@@ -86,14 +82,15 @@ impl Group<'_> {
 pub(super) struct Results<'a> {
     pub(super) source: &'a ScenarioText,
     pub(super) scenario: &'a Scenario,
-    pub(super) jar_releases: &'a [Release],
     pub(super) sweep: &'a Sweep<'a>,
     /// The passing groups and then the failing groups, each in descending order of size.
     pub(super) groups: Vec<Group<'a>>,
     /// The verdicts of all runs. The one without a fault is not counted.
     pub(super) batch: Batch,
-    /// `--vary` and `--accept` as printed commands repeat them.
-    own_flags: String,
+    /// The flags of printed commands, besides those for the options.
+    flags: String,
+    /// The ids of the changed rules and injected bugs that affect no run.
+    pub(super) unused_rules: Vec<String>,
     pub(super) findings: Findings,
     pub(super) outcomes: Tally<SweepTrial>,
     /// The first warning that each scenario command produced in any run, keyed by the command's byte offset.
@@ -111,23 +108,27 @@ pub(super) struct Results<'a> {
 impl<'a> Results<'a> {
     /// Runs the scenario with a fault at each point, until Ctrl-C.
     pub(super) fn compute(
-        (source, scenario): (&'a ScenarioText, &'a Scenario),
-        (jar_releases, own_flags): (&'a [Release], String),
+        args: &SweepArgs,
+        variant: &'a Variant,
+        scenario: &'a Scenario,
         sweep: &'a Sweep<'a>,
         points: &[&'a SweepPoint],
         jobs: &Jobs,
     ) -> Self {
+        let source = &variant.source;
         let crashes = points
             .iter()
             .filter(|point| matches!(point, SweepPoint::Crash { .. }));
         let mut results = Results {
             source,
             scenario,
-            jar_releases,
             sweep,
             groups: Vec::new(),
             batch: Batch::default(),
-            own_flags,
+            flags: variant.flags()
+                + &args.accept.flag()
+                + &crate::jars_args::binding_flags(&args.jars.bound),
+            unused_rules: Vec::new(),
             findings: Findings::default(),
             outcomes: Tally::default(),
             warnings: BTreeMap::new(),
@@ -137,23 +138,17 @@ impl<'a> Results<'a> {
             crash_count: crashes.count() as u64,
         };
         results.batch.add_many((), sweep.judgement.kind(), 0);
-        results
-            .batch
-            .doubts
-            .extend(points.is_empty().then_some(Doubt::Unchecked));
+        if points.is_empty() {
+            results.batch.doubts.insert(Doubt::Unchecked);
+        }
         results.outcomes.checks = sweep.judgement.checks();
-        let trigger = Trigger {
+        let own = Finding::all_of(&sweep.judgement, source);
+        let (file, options) = (shell::path(&source.path), outcomes::flags(sweep.options()));
+        results.findings.add(own, 0, || Trigger {
             faults: Vec::new(),
             diagnosis: Vec::new(),
-            repeat_command: format!(
-                "kraftsim run {}{}{}",
-                shell::path(&source.path),
-                outcomes::flags(sweep.options()),
-                results.flags()
-            ),
-        };
-        let own = Finding::all_of(&sweep.judgement, source);
-        results.findings.add(own, 0, || trigger.clone());
+            repeat_command: format!("kraftsim run {file}{options}{}", results.flags),
+        });
         let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
         let progress = progress_bar(points.len() as u64, template);
         let mut groups = BTreeMap::<_, Group<'a>>::new();
@@ -226,29 +221,30 @@ impl<'a> Results<'a> {
                 .map(|entry| entry.violation.to_string());
         }
         self.batch.add((), kind.clone());
-        let [lost_requests, unjudged] =
-            [&trial.lost.requests, &trial.lost.unjudged].map(|spans| self.line_numbers(spans));
+        let line = |span: &Span| line_at(&self.source.text, span.start);
         Group {
             batch: kind.into(),
             violation,
             first_fault: point,
-            trial,
             causes,
-            lost_requests,
-            unjudged_lines: unjudged.into_iter().map(|line| (line, 1)).collect(),
+            lost_requests: trial.lost.requests.iter().map(line).collect(),
+            unjudged_lines: trial
+                .lost
+                .unjudged
+                .iter()
+                .map(|span| (line(span), 1))
+                .collect(),
+            trial,
         }
     }
 
-    fn line_numbers(&self, spans: &[Span]) -> BTreeSet<usize> {
-        let line = |span: &Span| LineColumn::from_offset(&self.source.text, span.start).line;
-        spans.iter().map(line).collect()
-    }
-
-    /// The groups whose first run is in the HTML report. The page opens the first one, so those that fail come first.
-    pub(super) fn reported_groups(&self) -> Vec<&Group<'a>> {
-        let mut groups: Vec<_> = self.groups.iter().filter(|group| group.has_run()).collect();
-        groups.sort_by_key(|group| !group.has_failed());
-        groups
+    /// The groups whose first run is in the HTML report: all whose commands could be executed. The page opens the first one, so those
+    /// that fail come first.
+    pub(super) fn reported_groups(&self) -> impl Iterator<Item = &Group<'a>> {
+        self.groups
+            .iter()
+            .filter(|group| !matches!(group.trial.run.outcome, SweepOutcome::Stuck(_)))
+            .sorted_by_key(|group| !group.has_failed())
     }
 
     pub(super) fn outcome_rows(&self) -> Vec<outcomes::Row> {
@@ -264,15 +260,13 @@ impl<'a> Results<'a> {
 
     pub(super) fn repeat_command(&self, trial: &SweepTrial) -> String {
         let text = &self.source.text;
-        let line_at = |position| LineColumn::from_offset(text, position).line;
-        let line_before =
-            |position: Option<usize>| position.map_or(text.lines().count() + 1, line_at);
-        let mut insertions = vec![(Some(line_at(self.sweep.position())), &trial.fault[..])];
-        for (position, command) in &trial.insertions {
-            insertions.push((Some(line_before(*position)), std::slice::from_ref(command)));
+        let before = |offset| Some(insertion_line(text, offset));
+        let mut insertions = vec![(before(Some(self.sweep.position())), &trial.fault[..])];
+        for (offset, command) in &trial.insertions {
+            insertions.push((before(*offset), std::slice::from_ref(command)));
         }
-        insertions.push((Some(line_before(trial.recovery_position)), &trial.recovery));
-        outcomes::insert_command(self.source, self.sweep.options(), &insertions) + &self.flags()
+        insertions.push((before(trial.recovery_position), &trial.recovery));
+        outcomes::insert_command(self.source, self.sweep.options(), &insertions) + &self.flags
     }
 
     /// Why the first failed line of a run fails.
@@ -286,10 +280,5 @@ impl<'a> Results<'a> {
             span: &outcome.judgement.failed_lines().next()?.span,
         };
         Some(line.steps())
-    }
-
-    /// The flags of printed commands, besides those for the options.
-    fn flags(&self) -> String {
-        self.own_flags.clone() + &crate::jars_args::binding_flags(self.jar_releases)
     }
 }

@@ -24,12 +24,12 @@ use terminal::{Diagnosis, catch_interrupt, with_progress};
 /// What all variants of a sweep share.
 pub(super) type Setting<'a> = (&'a Options, &'a Jobs, &'a Builds);
 
-/// Sweeps one variant, and passes the results and the unused changes to `answer`. `None` if Ctrl-C comes before the first fault.
+/// Sweeps one variant, and passes the results to `answer`. `None` if Ctrl-C comes before the first fault.
 pub(super) fn search<T>(
     args: &SweepArgs,
     (options, jobs, builds): Setting<'_>,
     variant: &Variant,
-    answer: impl FnOnce(Results<'_>, Vec<String>) -> T,
+    answer: impl FnOnce(Results<'_>) -> T,
 ) -> Result<Option<Result<T, LocatedProblem>>, Diagnosis> {
     let (source, jar_releases) = (&variant.source, args.jars.bound.as_slice());
     let (scenario, loaded) = match parse_with_files(source) {
@@ -37,7 +37,9 @@ pub(super) fn search<T>(
         Err(problem) => return Ok(Some(Err(problem))),
     };
     let scenario = scenario.with_jars(jar_releases);
-    let start = (args.from_line).map(|line| start::at_line(source, &scenario, line));
+    let start = args
+        .from_line
+        .map(|line| start::at_line(source, &scenario, line));
     let first_statement = match start.transpose()? {
         Some(Start::Line(index)) => statements(&scenario.lines[..index]).count(),
         _ => 0,
@@ -56,16 +58,18 @@ pub(super) fn search<T>(
         Some(SweepKind::Crashes) => matches!(point, SweepPoint::Crash { .. }),
         Some(SweepKind::Losses) => matches!(point, SweepPoint::Loss { .. }),
     };
-    let points = sweep.points_from(first_statement).iter();
-    let points: Vec<&SweepPoint> = points.filter(is_selected).collect();
-    let flags = (jar_releases, variant.flags() + &args.accept.flag());
-    let mut results = Results::compute((source, &scenario), flags, &sweep, &points, jobs);
+    let points: Vec<&SweepPoint> = sweep
+        .points_from(first_statement)
+        .iter()
+        .filter(is_selected)
+        .collect();
+    let mut results = Results::compute(args, variant, &scenario, &sweep, &points, jobs);
     builds.check()?;
-    let unused_rules = with_progress("repeating some runs", || {
+    results.unused_rules = with_progress("repeating some runs", || {
         catch_interrupt(|| unused_rules(source, &sweep, &points, jobs)).unwrap_or_default()
     });
     results.batch.is_incomplete |= jobs.interrupted();
-    Ok(Some(Ok(answer(results, unused_rules))))
+    Ok(Some(Ok(answer(results))))
 }
 
 fn unused_rules(
@@ -74,30 +78,24 @@ fn unused_rules(
     points: &[&SweepPoint],
     jobs: &Jobs,
 ) -> Vec<String> {
-    outcomes::unused_rules(
-        outcomes::scenario_rule_changes(&source.text, sweep.options()),
-        &sweep.options().bug_overrides.with,
-        |id| {
-            let variants = [
-                sweep.options().clone(),
-                outcomes::revert_rule(sweep.options(), id),
-            ];
-            points.is_empty()
-                || points.iter().any(|point| {
-                    let [changed, reverted] = variants.each_ref().map(|options| {
-                        let (_, outcome) = sweep.run_with_options(point, options);
-                        outcome.map(|outcome| outcome.hash_with_files)
-                    });
-                    changed != reverted || jobs.interrupted()
-                })
-        },
-    )
+    outcomes::unused_in_scenario(&source.text, sweep.options(), |id| {
+        let reverted = outcomes::revert_rule(sweep.options(), id);
+        points.is_empty()
+            || points.iter().any(|point| {
+                let hash =
+                    |options| Some(sweep.run_with_options(point, options).1?.hash_with_files);
+                hash(sweep.options()) != hash(&reverted) || jobs.interrupted()
+            })
+    })
 }
 
 /// The first run of each group, for the HTML report. `Stuck` groups, where the fault keeps a command from executing, are skipped.
-pub(super) fn reports(results: &Results<'_>) -> Result<Vec<RunReport>, Diagnosis> {
-    let (source, jar_releases, sweep) = (results.source, results.jar_releases, results.sweep);
-    let reports = results.reported_groups().into_iter().map(|group| {
+pub(super) fn reports(
+    args: &SweepArgs,
+    results: &Results<'_>,
+) -> Result<Vec<RunReport>, Diagnosis> {
+    let Results { source, sweep, .. } = *results;
+    let reports = results.reported_groups().map(|group| {
         let title = Declaration::Title(escape_unprintable(&group.description()).into_owned());
         let scenario = without_title_and_output(&group.trial.scenario.to_string());
         let text = format!(
@@ -111,25 +109,22 @@ pub(super) fn reports(results: &Results<'_>) -> Result<Vec<RunReport>, Diagnosis
             ..viewer::options()
         };
 
-        let report = run::run_scenario(with_text(source, &text), jar_releases, &options);
-        let report = report.map(|mut report| {
-            let outcome = &mut report.outcome;
-            outcome.judgement.policy = sweep
-                .judgement
-                .policy_with(AddedFaults::RequestsMustSucceed);
-            if group.is_unacknowledged() {
-                // The sweep has excused every line that fails in this run.
-                let reference = outcome.judgement.clone();
-                outcome.judgement.excuse_lost_requests(&[], &reference);
-            }
-            outcome.failures = outcome.judgement.failed_lines().cloned().collect();
-            report
-        });
-        report.map_err(|problem| {
-            Diagnosis::new("a run with a fault cannot be repeated")
-                .found(problem.render(terminal::Style::Plain))
-                .advice("this is a bug in kraftsim: please report it")
-        })
+        let mut report = run::run_scenario(with_text(source, &text), &args.jars.bound, &options)
+            .map_err(|problem| {
+                Diagnosis::new("a run with a fault cannot be repeated")
+                    .found(problem.render(terminal::Style::Plain))
+                    .advice("this is a bug in kraftsim: please report it")
+            })?;
+        let judgement = &mut report.outcome.judgement;
+        judgement.policy = sweep
+            .judgement
+            .policy_with(AddedFaults::RequestsMustSucceed);
+        if group.is_unacknowledged() {
+            // The sweep has excused every line that fails in this run.
+            judgement.excuse_lost_requests(&[], &judgement.clone());
+        }
+        report.outcome.failures = judgement.failed_lines().cloned().collect();
+        Ok(report)
     });
     reports.collect()
 }

@@ -2,7 +2,7 @@
 
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
-use terminal::{CommandError, Console, Diagnosis, Exit, Style};
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::args::SweepArgs;
 use super::results::Results;
@@ -22,23 +22,21 @@ pub(super) fn run(
     variants.iter().try_for_each(Variant::check_scenario)?;
     let mut cells = Vec::new();
     for variant in variants.iter().take_while(|_| !jobs.interrupted()) {
-        let refused = variant
-            .refused_cell(options)
-            .filter(|_| args.jars.bound.is_empty());
-        let mut cell = match refused {
-            Some(cell) => cell,
-            None => match search(args, setting, variant, |results, unused| {
-                cell(args, variant, &results, &unused)
+        if args.jars.bound.is_empty()
+            && let Some(cell) = variant.refused_cell(options)
+        {
+            cells.push(cell);
+            continue;
+        }
+        cells.push(
+            match search(args, setting, variant, |results| {
+                cell(args, variant, &results)
             })? {
                 Some(Ok(cell)) => cell?,
-                Some(Err(problem)) => variant.unfinished_cell(&problem.render(Style::Plain)),
+                Some(Err(problem)) => variant.invalid_cell(&problem),
                 None => break,
             },
-        };
-        if cell.repeat_command.is_empty() {
-            cell.repeat_command = variant.run_command();
-        }
-        cells.push(cell);
+        );
     }
     let table = Table {
         command: "sweep",
@@ -46,30 +44,29 @@ pub(super) fn run(
         vary: &args.vary,
         cells,
     };
-    let report = (args.report.as_deref()).map(|file| (file, Secrets::shown_if(args.show_secrets)));
+    let report = args
+        .report
+        .as_deref()
+        .map(|file| (file, Secrets::shown_if(args.show_secrets)));
     table.give((&args.output, &args.accept.accept), report, console)
 }
 
-fn cell(
-    args: &SweepArgs,
-    variant: &Variant,
-    results: &Results<'_>,
-    unused: &[String],
-) -> Result<Cell, Diagnosis> {
-    let requested = outcomes::requested_rules(results.sweep.options());
+fn cell(args: &SweepArgs, variant: &Variant, results: &Results<'_>) -> Result<Cell, Diagnosis> {
     let (problem, repeat_command) = results.findings.worst("run").unzip();
     let mut cell = Cell {
         problem,
         observed: results.observed(),
-        unused: outcomes::doubts(unused, &requested).into_iter().collect(),
-        repeat_command: repeat_command.unwrap_or_default(),
+        unused: outcomes::doubts_of(&results.unused_rules, results.sweep.options())
+            .into_iter()
+            .collect(),
+        repeat_command: repeat_command.unwrap_or_else(|| variant.run_command()),
         ..variant.cell(results.batch.clone(), "run")
     };
     if results.planned == 0 && cell.cause.is_empty() {
         "there is no fault to try".clone_into(&mut cell.cause);
     }
     if args.report.is_some() {
-        cell.run = reports(results)?.into_iter().next();
+        cell.run = reports(args, results)?.into_iter().next();
     }
     Ok(cell)
 }

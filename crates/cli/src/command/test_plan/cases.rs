@@ -99,6 +99,11 @@ impl Scripts {
         format!("start {nodes} on {}\n", self.release)
     }
 
+    /// Formats these nodes with the release's own tool, and starts them.
+    fn first_start(self, nodes: &str) -> String {
+        self.format(nodes, self.release, "alice") + &self.start(nodes)
+    }
+
     fn directories(self, state: u8) -> String {
         let on_all = |line: &dyn Fn(u8) -> String| [1, 2, 3].map(line).concat();
         let with_legacy_file = |user| {
@@ -148,9 +153,7 @@ impl Scripts {
 
     /// A sweep interrupts only what follows the first start.
     fn late_format(self) -> String {
-        let [first, others] = ["1", "2 3"]
-            .map(|nodes| self.format(nodes, self.release, "alice") + &self.start(nodes));
-        format!("{first}{others}{AS_FORMATTED}")
+        self.first_start("1") + &self.first_start("2 3") + AS_FORMATTED
     }
 
     fn power_loss(self) -> String {
@@ -159,9 +162,9 @@ impl Scripts {
     }
 
     fn lost_activation(self) -> String {
-        let (format, start) = (self.format("all", self.release, "alice"), self.start("all"));
+        let start = self.first_start("all");
         format!(
-            "{format}{start}when claimed 1 isolate 1\nmake-leader 1\n\
+            "{start}when claimed 1 isolate 1\nmake-leader 1\n\
              # The successor writes no bootstrap, and node 1 truncates its own.\n\
              pause 2 3 controller for 20s\nrun 8s\nheal\nrun 3s\ncrash leader\nmake-leader 1\n\
              run until ready within 20s else LIVE-1\nexpect bootstrap-records at-least 2 on 1\nstart old-leader\n{AS_FORMATTED}"
@@ -177,8 +180,8 @@ impl Scripts {
     }
 
     fn rollback(self, old: Release) -> String {
-        let (format, start) = (self.format("all", self.release, "alice"), self.start("all"));
-        format!("{format}{start}{AS_FORMATTED}{CHANGE_USER}roll to {old}\n{USER_STAYS}")
+        let start = self.first_start("all");
+        format!("{start}{AS_FORMATTED}{CHANGE_USER}roll to {old}\n{USER_STAYS}")
     }
 
     /// The `script` under another rule. If that conflicts with the release's rules, the scenario is one that cannot run.
@@ -226,19 +229,19 @@ pub(super) fn all(release: Release) -> Result<Vec<Case>, Diagnosis> {
         (Part::Upgrades, upgrades(quorums, &earlier)),
         (Part::Controls, controls(quorums[0])),
     ];
-    let tests = parts
-        .into_iter()
-        .flat_map(|(part, tests)| tests.into_iter().map(move |test| (part, test)));
-    let cases = (1..)
-        .zip(tests)
-        .map(|(number, (part, (title, search, script)))| Case {
-            text: format!("# Test plan of KIP-1170: {title}.\n{HEAD}{script}"),
-            part,
-            title,
-            search,
-            number,
-        });
-    Ok(cases.collect())
+    let mut cases = Vec::new();
+    for (part, tests) in parts {
+        for (title, search, script) in tests {
+            cases.push(Case {
+                text: format!("# Test plan of KIP-1170: {title}.\n{HEAD}{script}"),
+                part,
+                title,
+                search,
+                number: cases.len() + 1,
+            });
+        }
+    }
+    Ok(cases)
 }
 
 /// The KIP's states with each kind of quorum. Without a zero checkpoint, a dynamic quorum has no voters.
@@ -253,16 +256,17 @@ fn kip_states([fixed, dynamic]: [Scripts; 2], search: Search) -> Vec<Test> {
         (3, "only the zero checkpoint", &[fixed, dynamic]),
         (4, "metadata in both files", &[fixed, dynamic]),
     ];
-    let tests = states.into_iter().flat_map(|(state, files, quorums)| {
-        quorums.iter().map(move |quorum| {
-            quorum.test(
+    let mut tests = Vec::new();
+    for (state, files, quorums) in states {
+        for quorum in quorums {
+            tests.push(quorum.test(
                 &format!("state {state}: {files}"),
                 search,
                 quorum.state(state),
-            )
-        })
-    });
-    tests.collect()
+            ));
+        }
+    }
+    tests
 }
 
 fn states(quorums: [Scripts; 2]) -> Vec<Test> {
@@ -274,18 +278,18 @@ fn states(quorums: [Scripts; 2]) -> Vec<Test> {
 
 fn crashes(quorums: [Scripts; 2]) -> Vec<Test> {
     let mut tests = kip_states(quorums, CrashPoints);
-    for it in quorums {
+    for quorum in quorums {
         tests.extend([
-            it.test(
+            quorum.test(
                 "the storage tool and the first start",
                 CrashPoints,
-                it.late_format(),
+                quorum.late_format(),
             ),
-            it.test("a power loss after the format", Seeds, it.power_loss()),
-            it.test(
+            quorum.test("a power loss after the format", Seeds, quorum.power_loss()),
+            quorum.test(
                 "a process loses its first activation, and leads again",
                 Seeds,
-                it.lost_activation(),
+                quorum.lost_activation(),
             ),
         ]);
     }

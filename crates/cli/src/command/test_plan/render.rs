@@ -134,18 +134,15 @@ fn cells(row: &Row<'_>) -> [Cell; 5] {
         (Conclusion::Success, false) => Cell::new(Tone::Warning, format!("accepted bug: {bugs}")),
         (Conclusion::NoVerdict, false) => Cell::new(Tone::Bad, "no verdict"),
         (Conclusion::Failure, false) => {
-            let names = row
-                .violated()
-                .into_iter()
-                .chain((!bugs.is_empty()).then_some(bugs));
-            let names = Some(join(names, ", ")).filter(|names| !names.is_empty());
-            Cell::new(
-                Tone::Bad,
-                format!(
-                    "failed: {}",
-                    names.as_deref().unwrap_or("a line of the scenario")
-                ),
-            )
+            let mut names = Vec::from_iter(row.violated());
+            if !bugs.is_empty() {
+                names.push(bugs);
+            }
+            if names.is_empty() {
+                Cell::new(Tone::Bad, "failed: a line of the scenario")
+            } else {
+                Cell::new(Tone::Bad, format!("failed: {}", names.join(", ")))
+            }
         }
     };
     let noun = match row.case.search {

@@ -80,9 +80,9 @@ impl Runner {
             &seeds,
             |seed| format!("seed {seed}"),
             |seed| {
-                let scenario = scenario.clone().with_schedule(*seed);
-                let outcome = playback::run(&scenario, options, &mut file_loader(&files));
-                let mut outcome = outcome.map_err(|problem| problem.message)?;
+                let scenario = scenario.with_schedule(*seed);
+                let mut outcome = playback::run(&scenario, options, &mut file_loader(&files))
+                    .map_err(|problem| problem.message)?;
                 outcome.ignore_transcript();
                 let judgement = &mut outcome.judgement;
                 judgement.policy = judgement.policy.clone().accepting(accepted.clone());
@@ -178,8 +178,12 @@ impl Row<'_> {
 
     /// The invariants that the runs violate, accepted or not.
     pub(super) fn violated(&self) -> BTreeSet<String> {
-        let failures = self.batch.as_one_run().failures.into_iter();
-        failures.filter_map(|key| key.invariant).collect()
+        self.batch
+            .as_one_run()
+            .failures
+            .into_iter()
+            .filter_map(|key| key.invariant)
+            .collect()
     }
 
     /// What the row adds to the verdict. A control that violates no invariant shows that the tests could miss its defect.

@@ -74,7 +74,6 @@ impl Cell {
     }
 
     pub(super) fn time(&self, line: usize) -> Option<u64> {
-        let mut waits = self.waits.iter();
-        waits.find(|wait| wait.line == line)?.median_us
+        self.waits.iter().find(|wait| wait.line == line)?.median_us
     }
 }

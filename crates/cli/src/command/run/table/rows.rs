@@ -13,13 +13,9 @@ pub(super) struct Row {
     pub(super) members: Vec<usize>,
 }
 
-/// The rows for axes of these lengths. `are_alike` compares two combinations by their indices.
-pub(super) fn merge(lengths: &[usize], are_alike: &dyn Fn(usize, usize) -> bool) -> Vec<Row> {
-    merge_from(0, lengths, are_alike)
-}
-
-/// The rows of the block of combinations that begins at `first`.
-fn merge_from(
+/// The rows of the block of combinations that begins at `first`, for axes of these lengths. `are_alike` compares two combinations by
+/// their indices.
+pub(super) fn merge(
     first: usize,
     lengths: &[usize],
     are_alike: &dyn Fn(usize, usize) -> bool,
@@ -31,7 +27,7 @@ fn merge_from(
     let size: usize = inner.iter().product();
     let mut blocks: Vec<(RangeInclusive<usize>, Vec<Row>)> = Vec::new();
     for value in 0..*length {
-        let rows = merge_from(first + value * size, inner, are_alike);
+        let rows = merge(first + value * size, inner, are_alike);
         let is_same = |(old, new): (&Row, &Row)| {
             old.ranges == new.ranges && are_alike(old.members[0], new.members[0])
         };
@@ -47,13 +43,14 @@ fn merge_from(
             _ => blocks.push((value..=value, rows)),
         }
     }
-    let rows = blocks.into_iter().flat_map(|(range, rows)| {
-        rows.into_iter().map(move |mut row| {
+    let mut all = Vec::new();
+    for (range, rows) in blocks {
+        for mut row in rows {
             row.ranges.insert(0, range.clone());
-            row
-        })
-    });
-    rows.collect()
+            all.push(row);
+        }
+    }
+    all
 }
 
 /// Some values of an axis. Only a range may be abridged, because a reader would take the values between for tested.
@@ -75,7 +72,7 @@ mod tests {
     #[test]
     fn neighbours_merge_along_every_axis() {
         let answers = b"aabaabcba";
-        let rows = merge(&[3, 3], &|first, other| answers[first] == answers[other]);
+        let rows = merge(0, &[3, 3], &|first, other| answers[first] == answers[other]);
         let members: Vec<_> = rows.iter().map(|row| &row.members[..]).collect();
         assert_eq!(members, [&[0, 1, 3, 4][..], &[2, 5], &[6], &[7], &[8]]);
         assert_eq!(rows[0].ranges, [0..=1, 0..=1]);

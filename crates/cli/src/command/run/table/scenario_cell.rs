@@ -4,10 +4,11 @@ use engine::describe::counted;
 use engine::judge::{Batch, FailureKey, RunKind, RunResult};
 use engine::playback::{Options, SetUpRefusal, set_up_refusal};
 use files::loader::Loader;
-use scenario::LineColumn;
+use files::problems::LocatedProblem;
 use viewer::summary::{Block, Summary, Tone};
 
 use super::cell::Cell;
+use crate::output::line_at;
 use crate::problems::{impact, sentence};
 use crate::vary::Variant;
 
@@ -26,7 +27,18 @@ impl Variant {
             SetUpRefusal::Format(problem) => (FORMAT_REFUSED, problem),
         };
         let reason = problem.without_secrets(&self.source.text).message;
-        Some(self.cell_without_cluster(cause, &reason))
+        Some(Cell {
+            repeat_command: self.run_command(),
+            ..self.cell_without_cluster(cause, &reason)
+        })
+    }
+
+    /// The cell of a scenario that has this problem.
+    pub(crate) fn invalid_cell(&self, problem: &LocatedProblem) -> Cell {
+        Cell {
+            repeat_command: self.run_command(),
+            ..self.unfinished_cell(&problem.render(terminal::Style::Plain))
+        }
     }
 
     /// The cell of a cluster that Kafka cannot set up.
@@ -95,10 +107,7 @@ impl Variant {
                 let text = self.source.masked_text();
                 let line = text[offset..].lines().next().unwrap_or_default();
                 let command = line.split(" #").next().unwrap_or_default().trim_end();
-                format!(
-                    "line {} fails: {command}",
-                    LineColumn::from_offset(&text, offset).line
-                )
+                format!("line {} fails: {command}", line_at(&text, offset))
             }
             _ => "the run fails".to_owned(),
         }

@@ -58,7 +58,7 @@ pub(super) fn of(stored: &Stored, batch: &Batch) -> Summary {
         );
         Block::warning(format!("{what}, in {seeds}, such as {}", fault.earliest))
     });
-    let pending = file.pending().iter().map(|result| {
+    let pending = summary.pending.iter().map(|result| {
         let ids = join(result.violations.iter().map(|record| &record.id), ", ");
         let ids = if ids.is_empty() { "nothing" } else { &ids };
         Block::text(format!(

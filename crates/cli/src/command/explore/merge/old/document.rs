@@ -23,7 +23,7 @@ fn campaign(stored: &Stored, verdict: Value, foreign: &[Value]) -> Value {
     let (file, summary) = (&stored.merged.file, &stored.merged.file.summary);
     let judged = summary
         .seed_count()
-        .saturating_sub(file.pending().len() as u64);
+        .saturating_sub(summary.pending.len() as u64);
     let origin = json!({
         "stored_by": stored.merged.writers,
         "revision": file.revision.map(u64::from).or(stored.option("revision").as_u64()),
@@ -40,7 +40,7 @@ fn campaign(stored: &Stored, verdict: Value, foreign: &[Value]) -> Value {
         "violations": document::seeds_by_invariant(summary),
         "distinct": distinct(stored),
         "failures": summary.failures,
-        "pending": file.pending(),
+        "pending": summary.pending,
         "logged_faults": summary.logged_faults.values().collect::<Vec<_>>(),
         "excused": document::seed_counts(summary.excused.iter()),
     });
@@ -78,11 +78,8 @@ fn distinct(stored: &Stored) -> Value {
         })
     });
     let of_paths = stored.failed_paths().into_iter().map(|group| {
-        let id = group
-            .failure
-            .and_then(|failure| failure.invariant.as_deref());
         json!({
-            "id": id.unwrap_or(NO_INVARIANT),
+            "id": group.invariant().unwrap_or(NO_INVARIANT),
             "symptom": group.failure.and_then(|failure| failure.symptom.as_deref()),
             "seeds": group.seeds,
             "first_seeds": [group.first_seed],

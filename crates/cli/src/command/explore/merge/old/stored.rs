@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use campaign::PathFailure;
+use campaign::PathGroup;
 use campaign::shard::{Merged, ShardFile, ShardProblem};
 use determinism::Digest;
 use engine::describe::{escape_unprintable, shell};
@@ -28,15 +28,6 @@ pub(super) struct Stored {
     accept: Vec<String>,
 }
 
-/// The upgrade paths that fail in the same way.
-pub(super) struct FailedPaths<'a> {
-    /// `None` for known causes, and in the earliest shards, which have no groups.
-    pub(super) failure: Option<&'a PathFailure>,
-    pub(super) causes: &'a [String],
-    pub(super) seeds: u64,
-    pub(super) first_seed: u64,
-}
-
 /// The campaign of most files comes first, and has the other files among its problems.
 pub(super) fn split_into_campaigns(
     mut files: Vec<(PathBuf, ShardFile)>,
@@ -45,20 +36,19 @@ pub(super) fn split_into_campaigns(
     let mut campaigns = Vec::new();
     while let Some(mut merged) = campaign::shard::merge(&files) {
         files.retain(|(path, _)| {
-            let mut problems = merged.problems.iter();
-            problems
+            merged
+                .problems
+                .iter()
                 .any(|problem| matches!(problem, ShardProblem::Foreign(other, _) if other == path))
         });
         if !campaigns.is_empty() {
             let is_own = |problem: &ShardProblem| !matches!(problem, ShardProblem::Foreign(..));
             merged.problems.retain(is_own);
         }
-        let scenarios = BTreeMap::new();
-        let accept = strings(accept);
         campaigns.push(Stored {
             merged,
-            scenarios,
-            accept,
+            scenarios: BTreeMap::new(),
+            accept: strings(accept),
         });
     }
     campaigns
@@ -84,7 +74,9 @@ impl Stored {
     pub(super) fn gaps(&self) -> Vec<String> {
         let mut gaps = strings(&self.merged.problems);
         let releases = ["kafka", "from", "to"].map(|key| self.values(key)).concat();
-        let has_jars = (releases.iter()).any(|list| list.contains(crate::jars_args::PREFIX));
+        let has_jars = releases
+            .iter()
+            .any(|list| list.contains(crate::jars_args::PREFIX));
         if !self.values("baseline").is_empty() {
             gaps.push("uncompared: the comparison with the baseline needs runs".to_owned());
         } else if has_jars && seeds_with_real_nodes(&self.merged.file.summary) == 0 {
@@ -120,16 +112,19 @@ impl Stored {
             };
             batch.add_many((), kind, count);
         }
+        let is_injected = |name: &&String| self.values("with").contains(&name.as_str());
         let failed = summary.failed_for.iter().flat_map(|(names, _)| names);
         let distinct = summary
             .distinct
             .iter()
             .flat_map(|failure| &failure.violation.known_bugs);
-        let excused = summary.excused.iter().map(|(name, _)| name);
-        let excused = excused.filter(|name| releases::harm(name).is_some());
+        let excused = summary
+            .excused
+            .iter()
+            .map(|(name, _)| name)
+            .filter(|name| releases::harm(name).is_some());
         for name in failed.chain(distinct).chain(excused) {
-            let is_injected = self.values("with").contains(&name.as_str());
-            let how = if is_injected {
+            let how = if is_injected(&name) {
                 Acceptance::Injected
             } else {
                 Acceptance::NotAccepted
@@ -149,33 +144,33 @@ impl Stored {
         batch
             .doubts
             .extend(lacks_evidence.then_some(Doubt::Unchecked));
-        let bugs = summary
-            .without_effect
-            .iter()
-            .filter(|id| self.values("with").contains(&id.as_str()));
+        let bugs = summary.without_effect.iter().filter(is_injected);
         batch.doubts.extend(bugs.cloned().map(Doubt::NoEffect));
         batch
     }
 
-    pub(super) fn failed_paths(&self) -> Vec<FailedPaths<'_>> {
+    pub(super) fn failed_paths(&self) -> Vec<PathGroup<'_>> {
         let summary = &self.merged.file.summary;
-        let results = summary.failures.iter();
-        let paths = results.filter_map(|result| Some((result.seed, result.path.as_ref()?)));
+        let paths = summary
+            .failures
+            .iter()
+            .filter_map(|result| Some((result.seed, result.path.as_ref()?)));
         let has_paths = paths.clone().next().is_some();
-        let group = |failure, causes, seeds, first_seed| FailedPaths {
-            failure,
-            causes,
-            seeds,
-            first_seed,
-        };
-        let new = summary.new_paths.iter();
-        let new = new
-            .map(|(failure, count)| group(Some(failure), &[][..], count.times, count.first_seed));
-        let ungrouped = paths.filter(|(_, path)| path.new_failure.is_none() && !path.is_rejected);
-        let ungrouped = ungrouped.map(|(seed, _)| group(None, &[], 1, seed));
-        let known = summary.failed_for.iter().filter(|_| has_paths);
-        let known = known.map(|(causes, count)| group(None, causes, count.times, count.first_seed));
-        new.chain(ungrouped).chain(known).collect()
+        let (new, known): (Vec<_>, Vec<_>) = summary
+            .path_groups()
+            .into_iter()
+            .partition(|group| group.failure.is_some());
+        // The earliest shards have no groups.
+        let ungrouped = paths
+            .filter(|(_, path)| path.new_failure.is_none() && !path.is_rejected)
+            .map(|(first_seed, _)| PathGroup {
+                failure: None,
+                causes: &[],
+                seeds: 1,
+                first_seed,
+            });
+        let known = if has_paths { known } else { Vec::new() };
+        new.into_iter().chain(ungrouped).chain(known).collect()
     }
 
     /// The command of the campaign without its seeds, for the release that wrote it.
