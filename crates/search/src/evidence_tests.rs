@@ -43,6 +43,12 @@ fn a_trial_that_ends_early_continues_with_its_waiting_commands() {
     assert!(trial.is_complete && !runs(1) && runs(2));
 }
 
+#[test]
+fn a_rerun_keeps_a_fault_whose_time_has_passed() {
+    let run = run_of(&format!("{DYNAMIC}; at 4s crash 1; run 1ms"));
+    assert!(!run.is_up(NodeId(1)) && run.is_up(NodeId(2)));
+}
+
 /// Runs the commands, and returns the results other than violations: checked invariants, skipped checks and process exits.
 fn summary_of(commands: &str) -> CheckSummary {
     run_of(commands).check_summary()

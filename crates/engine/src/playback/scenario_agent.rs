@@ -70,6 +70,8 @@ pub(super) struct ScenarioAgent {
     action_count: u64,
     /// Set for a trial (a run that stops at a violation): its stop condition and its maximum number of events.
     pub(super) trial: Option<(ViolationFilter, u64)>,
+    /// Whether an `at` command whose time has passed is executed at once, instead of having no effect.
+    pub(super) catches_up: bool,
     /// Saves states of the run for replay, if enabled.
     pub(super) saver: Option<Box<StateSaver<Self>>>,
     /// Records the changes of files and metadata for an HTML report, if enabled.

@@ -35,12 +35,12 @@ impl Executor<'_, '_> {
             }
             Timing::At(at, command) => {
                 let now = self.run.now();
-                if *at < now {
+                if *at < now && !self.agent.catches_up {
                     let why = format!("this time has passed: it is already {now}");
                     self.agent.warn(&mut self.run, span, why);
                     self.agent.warn_if_unevaluated(command, span);
                 } else {
-                    self.agent.defer(Trigger::At(*at), command, span);
+                    self.agent.defer(Trigger::At(now.max(*at)), command, span);
                 }
             }
             Timing::After(step, command) => {

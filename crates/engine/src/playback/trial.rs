@@ -29,6 +29,9 @@ pub enum StopRule {
     /// At the first command that cannot be executed. That is no error, because a violation can be the reason.
     InvalidCommand,
     /// Like `InvalidCommand`, and also once a few waits that began after the given time have timed out.
+    ///
+    /// This is for reruns, in which a wait can take longer than it did. They must not lose the faults that follow it, so an `at` command
+    /// whose time has passed is executed at once.
     Stuck(Time),
 }
 
@@ -96,6 +99,7 @@ impl Executor<'_, '_> {
         if let StopRule::Violation(filter, max_events) = stop {
             self.agent.trial = Some((filter, max_events));
         }
+        self.agent.catches_up = matches!(stop, StopRule::Stuck(_));
         let (mut began, mut output) = (Vec::new(), StatementOutput::default());
         let mut early_timeouts = 0;
         for (number, statement) in scenario.statements().enumerate() {
