@@ -13,6 +13,13 @@ pub(super) fn remove_bug(rules: &Rules, name: &str) -> Result<Rules, UnknownBug>
     }
 }
 
+/// Whether one of these entries names the bug.
+fn lists_bug(entries: &[String], bug: &KnownBug) -> bool {
+    // Looking up an unknown name is slow, because its error suggests a similar one.
+    let mut names = entries.iter().filter(|name| !name.starts_with(UNANNOUNCED));
+    names.any(|name| Rules::known_bug(name) == Ok(bug.id))
+}
+
 /// Known bugs that are added to every release, and known bugs that are removed from every release.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BugOverrides {
@@ -51,11 +58,7 @@ impl BugOverrides {
 
     fn without_matching(mut self, releases: &[Release], is_removed: fn(&KnownBug) -> bool) -> Self {
         for bug in KNOWN_BUGS.iter().filter(|bug| is_removed(bug)) {
-            let is_overridden = self
-                .with
-                .iter()
-                .chain(&self.without)
-                .any(|id| Rules::known_bug(id) == Ok(bug.id));
+            let is_overridden = lists_bug(&self.with, bug) || lists_bug(&self.without, bug);
             let is_built_in = |release: &Release| bug.is_in(*release) && bug.is_in(release.base());
             if !is_overridden && releases.iter().any(is_built_in) {
                 self.without.push(bug.id.to_owned());
@@ -75,7 +78,6 @@ impl BugOverrides {
 
     /// Whether a node of one of these releases may have the bug after these changes.
     pub fn has_bug(&self, bug: &KnownBug, releases: impl IntoIterator<Item = Release>) -> bool {
-        let lists_bug = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
         let is_added = |release| {
             bug.has(BugProperty::ComesWithRule)
                 && !self.with.is_empty()
@@ -84,8 +86,8 @@ impl BugOverrides {
                     .is_ok_and(|rules| rules.active_bugs().any(|active| active == bug))
         };
         let mut releases = releases.into_iter();
-        !lists_bug(&self.without)
-            && (lists_bug(&self.with)
+        !lists_bug(&self.without, bug)
+            && (lists_bug(&self.with, bug)
                 || releases.any(|release| bug.is_in(release) || is_added(release)))
     }
 
