@@ -353,6 +353,7 @@ impl Search<'_> {
                 continue;
             }
             let Some(event_budget) = self.event_budget.checked_sub(self.events + 100) else {
+                self.is_cut_short = true;
                 return;
             };
             (self.event_budget, self.runs) = (event_budget, self.runs + 1);

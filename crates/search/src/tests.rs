@@ -128,3 +128,17 @@ fn a_stopped_search_makes_no_further_run() {
         }
     }
 }
+
+#[test]
+fn a_shrunk_expectation_says_whenever_the_budget_has_cost_it_a_run() {
+    let text = "version 5\nenvironment ideal\ncontrollers 1\nformat 1\nstart 1\nrun until stable\nheal\ncrash 1\nexpect active\n";
+    let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
+    let shrink = |budget| {
+        let shrunk = crate::shrink_expectation(&scenario, &files, &find_sequentially, budget);
+        shrunk.unwrap().unwrap()
+    };
+    let complete = shrink(u64::MAX);
+    let mut results = (0..20_000).step_by(100).map(shrink);
+    let first_complete = results.find(|shrunk| !shrunk.is_cut_short);
+    assert_eq!(first_complete, Some(complete));
+}
