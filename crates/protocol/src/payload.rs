@@ -9,7 +9,7 @@ use releases::RaftRules;
 use crate::controller::{
     ControllerRegistration, ControllerRequest, ControllerResponse, RequestError, UpdateFeatures,
 };
-use crate::message::{ApiKey, Errors, Request, Response};
+use crate::message::{Errors, Request, Response};
 use crate::{Address, message_digest};
 
 /// Identifies a request of one process by its kind and correlation id.
@@ -150,8 +150,8 @@ impl Payload {
     /// The message type as named in scenario files, such as `fetch-response`.
     pub fn kind(&self) -> &'static str {
         match self {
-            Payload::RaftRequest { request, .. } => request_kind(request),
-            Payload::RaftResponse { response, .. } => response_kind(response),
+            Payload::RaftRequest { request, .. } => request.api().request_kind(),
+            Payload::RaftResponse { response, .. } => response.api().response_kind(),
             Payload::Registration { .. } => "controller-registration-request",
             Payload::RegistrationReply { .. } => "controller-registration-response",
             Payload::UpdateFeatures { .. } => "update-features-request",
@@ -237,36 +237,6 @@ pub fn error_code(error: &RequestError) -> Errors {
         RequestError::InvalidRequest { .. } => Errors::INVALID_REQUEST,
         RequestError::Refused(refusal) => Errors(refusal.error.code()),
         RequestError::Unknown(_) => Errors::UNKNOWN_SERVER_ERROR,
-    }
-}
-
-fn request_kind(request: &Request) -> &'static str {
-    match request.api() {
-        ApiKey::Fetch => "fetch-request",
-        ApiKey::ApiVersions => "api-versions-request",
-        ApiKey::Vote => "vote-request",
-        ApiKey::BeginQuorumEpoch => "begin-quorum-epoch-request",
-        ApiKey::EndQuorumEpoch => "end-quorum-epoch-request",
-        ApiKey::DescribeQuorum => "describe-quorum-request",
-        ApiKey::FetchSnapshot => "fetch-snapshot-request",
-        ApiKey::AddRaftVoter => "add-raft-voter-request",
-        ApiKey::RemoveRaftVoter => "remove-raft-voter-request",
-        ApiKey::UpdateRaftVoter => "update-raft-voter-request",
-    }
-}
-
-fn response_kind(response: &Response) -> &'static str {
-    match response.api() {
-        ApiKey::Fetch => "fetch-response",
-        ApiKey::ApiVersions => "api-versions-response",
-        ApiKey::Vote => "vote-response",
-        ApiKey::BeginQuorumEpoch => "begin-quorum-epoch-response",
-        ApiKey::EndQuorumEpoch => "end-quorum-epoch-response",
-        ApiKey::DescribeQuorum => "describe-quorum-response",
-        ApiKey::FetchSnapshot => "fetch-snapshot-response",
-        ApiKey::AddRaftVoter => "add-raft-voter-response",
-        ApiKey::RemoveRaftVoter => "remove-raft-voter-response",
-        ApiKey::UpdateRaftVoter => "update-raft-voter-response",
     }
 }
 

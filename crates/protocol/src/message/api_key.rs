@@ -1,43 +1,60 @@
 use releases::RaftRules;
 
-/// An API that Raft uses. [`Self::code`] returns its numeric key.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr, strum::Display,
-)]
-#[strum(serialize_all = "SCREAMING_SNAKE_CASE")]
-pub enum ApiKey {
-    Fetch,
-    ApiVersions,
-    Vote,
-    BeginQuorumEpoch,
-    EndQuorumEpoch,
-    DescribeQuorum,
-    FetchSnapshot,
-    AddRaftVoter,
-    RemoveRaftVoter,
-    UpdateRaftVoter,
+/// Each row has an API, its numeric key, and its name in the kinds of messages.
+macro_rules! api_keys {
+    ($($api:ident = $code:literal, $kind:literal;)*) => {
+        /// An API that Raft uses. [`Self::code`] returns its numeric key.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr, strum::Display)]
+        #[strum(serialize_all = "SCREAMING_SNAKE_CASE")]
+        pub enum ApiKey {
+            $($api,)*
+        }
+
+        impl ApiKey {
+            /// All APIs, ordered by API key.
+            pub const ALL: [ApiKey; 10] = [$(ApiKey::$api),*];
+
+            /// The numeric API key.
+            pub fn code(self) -> i16 {
+                [$($code),*][self as usize]
+            }
+
+            /// The names of the API, its request and its response in Kafka's schemas.
+            pub(crate) fn schema_names(self) -> [&'static str; 3] {
+                match self {
+                    $(Self::$api => [stringify!($api), concat!(stringify!($api), "Request"), concat!(stringify!($api), "Response")],)*
+                }
+            }
+
+            pub(crate) fn request_kind(self) -> &'static str {
+                match self {
+                    $(Self::$api => concat!($kind, "-request"),)*
+                }
+            }
+
+            pub(crate) fn response_kind(self) -> &'static str {
+                match self {
+                    $(Self::$api => concat!($kind, "-response"),)*
+                }
+            }
+        }
+    };
+}
+
+api_keys! {
+    Fetch = 1, "fetch";
+    ApiVersions = 18, "api-versions";
+    Vote = 52, "vote";
+    BeginQuorumEpoch = 53, "begin-quorum-epoch";
+    EndQuorumEpoch = 54, "end-quorum-epoch";
+    DescribeQuorum = 55, "describe-quorum";
+    FetchSnapshot = 59, "fetch-snapshot";
+    AddRaftVoter = 80, "add-raft-voter";
+    RemoveRaftVoter = 81, "remove-raft-voter";
+    UpdateRaftVoter = 82, "update-raft-voter";
 }
 
 impl ApiKey {
-    /// All APIs, ordered by API key.
-    pub const ALL: [ApiKey; 10] = [
-        ApiKey::Fetch,
-        ApiKey::ApiVersions,
-        ApiKey::Vote,
-        ApiKey::BeginQuorumEpoch,
-        ApiKey::EndQuorumEpoch,
-        ApiKey::DescribeQuorum,
-        ApiKey::FetchSnapshot,
-        ApiKey::AddRaftVoter,
-        ApiKey::RemoveRaftVoter,
-        ApiKey::UpdateRaftVoter,
-    ];
-
-    /// The numeric API key.
-    pub fn code(self) -> i16 {
-        [1, 18, 52, 53, 54, 55, 59, 80, 81, 82][self as usize]
-    }
-
     /// Kafka's name in upper case, which the scenario language also uses.
     pub fn name(self) -> &'static str {
         self.into()

@@ -70,6 +70,19 @@ impl Api {
         self.names()[0]
     }
 
+    /// The names of the API, its request and its response.
+    fn names(self) -> [&'static str; 3] {
+        match self {
+            Api::Raft(api) => api.schema_names(),
+            Api::ControllerRegistration => [
+                "ControllerRegistration",
+                "ControllerRegistrationRequest",
+                "ControllerRegistrationResponse",
+            ],
+            Api::Controller(api) => api.names(),
+        }
+    }
+
     pub fn request(self) -> Kind {
         Kind {
             api: self,
@@ -121,32 +134,4 @@ impl fmt::Display for Kind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
     }
-}
-
-macro_rules! define_names {
-    ($($api:pat => $name:literal,)*) => {
-        impl Api {
-            /// The names of the API, its request and its response.
-            fn names(self) -> [&'static str; 3] {
-                match self {
-                    $($api => [$name, concat!($name, "Request"), concat!($name, "Response")],)*
-                    Api::Controller(api) => api.names(),
-                }
-            }
-        }
-    };
-}
-
-define_names! {
-    Api::Raft(ApiKey::Fetch) => "Fetch",
-    Api::Raft(ApiKey::ApiVersions) => "ApiVersions",
-    Api::Raft(ApiKey::Vote) => "Vote",
-    Api::Raft(ApiKey::BeginQuorumEpoch) => "BeginQuorumEpoch",
-    Api::Raft(ApiKey::EndQuorumEpoch) => "EndQuorumEpoch",
-    Api::Raft(ApiKey::DescribeQuorum) => "DescribeQuorum",
-    Api::Raft(ApiKey::FetchSnapshot) => "FetchSnapshot",
-    Api::Raft(ApiKey::AddRaftVoter) => "AddRaftVoter",
-    Api::Raft(ApiKey::RemoveRaftVoter) => "RemoveRaftVoter",
-    Api::Raft(ApiKey::UpdateRaftVoter) => "UpdateRaftVoter",
-    Api::ControllerRegistration => "ControllerRegistration",
 }

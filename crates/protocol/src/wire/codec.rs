@@ -11,14 +11,7 @@ use super::error::{DecodeError, EncodeError};
 use super::message::Message;
 use super::unknown::UnknownTaggedFields;
 use super::version;
-use crate::message::{
-    AddRaftVoterRequest, ApiKey, ApiVersionsRequest, ApiVersionsResponse, BeginQuorumEpochRequest,
-    ControllerRegistrationRequest, ControllerRegistrationResponse, DescribeQuorumRequest,
-    DescribeQuorumResponse, EndQuorumEpochRequest, FetchRequest, FetchResponse,
-    FetchSnapshotRequest, FetchSnapshotResponse, QuorumEpochResponse, RemoveRaftVoterRequest,
-    Request, Response, Rpc, UpdateRaftVoterRequest, UpdateRaftVoterResponse, VoteRequest,
-    VoteResponse, VoterChangeResponse,
-};
+use crate::message::{ApiKey, ApiVersionsRequest, DescribeQuorumRequest, Request, Response, Rpc};
 
 /// Initial buffer size, which is enough for a message without record batches.
 pub(super) const INITIAL_CAPACITY: usize = 256;
@@ -37,23 +30,29 @@ trait MessageOperation {
     fn run<R: Rpc>(self, message: &R) -> Self::Output;
 }
 
-/// Each row has an API and side, the body type, the [`Message`] variant that wraps a body, and (after `borrow`) an
-/// expression that borrows the body.
+/// Takes the APIs of Raft. Those after `empty` have a [`Request`] variant without a body, so they name the type that is encoded for it.
 macro_rules! messages {
-    ($($api:pat, $side:ident: $type:ident = |$body:ident| { $($message:tt)* } borrow $borrow:expr;)*) => {
+    ($($api:ident),*; empty $($empty:ident($request:ident)),*) => {
         fn with_type<T: TypeOperation>(kind: Kind, operation: T) -> T::Output {
             match (kind.api, kind.side) {
-                $(($api, Side::$side) => operation.run::<$type>(|$body| $($message)*),)*
+                $((Api::Raft(ApiKey::$api), Side::Request) => operation.run(|body| Message::Request(Request::$api(body))),
+                  (Api::Raft(ApiKey::$api), Side::Response) => operation.run(|body| Message::Response(Response::$api(body))),)*
+                $((Api::Raft(ApiKey::$empty), Side::Request) => operation.run(|_: $request| Message::Request(Request::$empty)),
+                  (Api::Raft(ApiKey::$empty), Side::Response) => operation.run(|body| Message::Response(Response::$empty(body))),)*
+                (Api::ControllerRegistration, Side::Request) => operation.run(Message::ControllerRegistrationRequest),
+                (Api::ControllerRegistration, Side::Response) => operation.run(Message::ControllerRegistrationResponse),
                 (Api::Controller(api), side) => with_controller_type(api, side, operation),
             }
         }
 
         fn with_message<T: MessageOperation>(message: &Message, operation: T) -> T::Output {
             match message {
-                $($($message)* => {
-                    let $body: &$type = $borrow;
-                    operation.run($body)
-                })*
+                $(Message::Request(Request::$api(body)) => operation.run(body),
+                  Message::Response(Response::$api(body)) => operation.run(body),)*
+                $(Message::Request(Request::$empty) => operation.run(&$request {}),
+                  Message::Response(Response::$empty(body)) => operation.run(body),)*
+                Message::ControllerRegistrationRequest(body) => operation.run(body),
+                Message::ControllerRegistrationResponse(body) => operation.run(body),
                 Message::Controller(message) => with_controller_message(message, operation),
             }
         }
@@ -61,46 +60,8 @@ macro_rules! messages {
 }
 
 messages! {
-    Api::Raft(ApiKey::Vote), Request: VoteRequest = |body| { Message::Request(Request::Vote(body)) } borrow body;
-    Api::Raft(ApiKey::Vote), Response: VoteResponse = |body| { Message::Response(Response::Vote(body)) } borrow body;
-    Api::Raft(ApiKey::BeginQuorumEpoch), Request: BeginQuorumEpochRequest =
-        |body| { Message::Request(Request::BeginQuorumEpoch(body)) } borrow body;
-    Api::Raft(ApiKey::BeginQuorumEpoch), Response: QuorumEpochResponse =
-        |body| { Message::Response(Response::BeginQuorumEpoch(body)) } borrow body;
-    Api::Raft(ApiKey::EndQuorumEpoch), Request: EndQuorumEpochRequest =
-        |body| { Message::Request(Request::EndQuorumEpoch(body)) } borrow body;
-    Api::Raft(ApiKey::EndQuorumEpoch), Response: QuorumEpochResponse =
-        |body| { Message::Response(Response::EndQuorumEpoch(body)) } borrow body;
-    Api::Raft(ApiKey::Fetch), Request: FetchRequest = |body| { Message::Request(Request::Fetch(body)) } borrow body;
-    Api::Raft(ApiKey::Fetch), Response: FetchResponse = |body| { Message::Response(Response::Fetch(body)) } borrow body;
-    Api::Raft(ApiKey::FetchSnapshot), Request: FetchSnapshotRequest =
-        |body| { Message::Request(Request::FetchSnapshot(body)) } borrow body;
-    Api::Raft(ApiKey::FetchSnapshot), Response: FetchSnapshotResponse =
-        |body| { Message::Response(Response::FetchSnapshot(body)) } borrow body;
-    Api::Raft(ApiKey::ApiVersions), Request: ApiVersionsRequest =
-        |_body| { Message::Request(Request::ApiVersions) } borrow &ApiVersionsRequest;
-    Api::Raft(ApiKey::ApiVersions), Response: ApiVersionsResponse =
-        |body| { Message::Response(Response::ApiVersions(body)) } borrow body;
-    Api::Raft(ApiKey::AddRaftVoter), Request: AddRaftVoterRequest =
-        |body| { Message::Request(Request::AddRaftVoter(body)) } borrow body;
-    Api::Raft(ApiKey::AddRaftVoter), Response: VoterChangeResponse =
-        |body| { Message::Response(Response::AddRaftVoter(body)) } borrow body;
-    Api::Raft(ApiKey::RemoveRaftVoter), Request: RemoveRaftVoterRequest =
-        |body| { Message::Request(Request::RemoveRaftVoter(body)) } borrow body;
-    Api::Raft(ApiKey::RemoveRaftVoter), Response: VoterChangeResponse =
-        |body| { Message::Response(Response::RemoveRaftVoter(body)) } borrow body;
-    Api::Raft(ApiKey::UpdateRaftVoter), Request: UpdateRaftVoterRequest =
-        |body| { Message::Request(Request::UpdateRaftVoter(body)) } borrow body;
-    Api::Raft(ApiKey::UpdateRaftVoter), Response: UpdateRaftVoterResponse =
-        |body| { Message::Response(Response::UpdateRaftVoter(body)) } borrow body;
-    Api::Raft(ApiKey::DescribeQuorum), Request: DescribeQuorumRequest =
-        |_body| { Message::Request(Request::DescribeQuorum) } borrow &DescribeQuorumRequest {};
-    Api::Raft(ApiKey::DescribeQuorum), Response: DescribeQuorumResponse =
-        |body| { Message::Response(Response::DescribeQuorum(body)) } borrow body;
-    Api::ControllerRegistration, Request: ControllerRegistrationRequest =
-        |body| { Message::ControllerRegistrationRequest(body) } borrow body;
-    Api::ControllerRegistration, Response: ControllerRegistrationResponse =
-        |body| { Message::ControllerRegistrationResponse(body) } borrow body;
+    Vote, BeginQuorumEpoch, EndQuorumEpoch, Fetch, FetchSnapshot, AddRaftVoter, RemoveRaftVoter, UpdateRaftVoter;
+    empty ApiVersions(ApiVersionsRequest), DescribeQuorum(DescribeQuorumRequest)
 }
 
 macro_rules! controller_messages {
