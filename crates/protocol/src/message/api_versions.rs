@@ -54,9 +54,9 @@ message! {
     /// Response to `API_VERSIONS`.
     #[non_exhaustive]
     pub struct ApiVersionsResponseData {
-        error_code: Errors = "errorCode", since 0;
+        error_code: Errors = "errorCode";
         /// The supported APIs. Raft leaves this list empty.
-        api_keys: Vec<ApiVersionData> = "apiKeys", since 0;
+        api_keys: Vec<ApiVersionData> = "apiKeys";
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 1;
         /// The features that the responder supports.
         supported_features: Vec<SupportedFeatureData> = ignorable "supportedFeatures", since 3, tag 0;
@@ -71,9 +71,9 @@ message! {
     /// The versions of an API that a node supports.
     #[non_exhaustive]
     pub struct ApiVersionData {
-        api_key: i16 = "apiKey", since 0;
-        min_version: i16 = "minVersion", since 0;
-        max_version: i16 = "maxVersion", since 0;
+        api_key: i16 = "apiKey";
+        min_version: i16 = "minVersion";
+        max_version: i16 = "maxVersion";
     }
 
     /// The levels of a feature that a node supports.

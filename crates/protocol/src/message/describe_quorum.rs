@@ -93,42 +93,42 @@ impl DescribeQuorumResponse {
 message! {
     /// Response to `DESCRIBE_QUORUM`.
     pub struct DescribeQuorumResponseData {
-        error_code: Errors = "errorCode", since 0;
+        error_code: Errors = "errorCode";
         /// Unused by Raft.
         error_message: Option<String> = ignorable "errorMessage", since 2, default Some(String::new());
         /// The topic of the metadata log; empty if there is a top-level error.
-        topics: Vec<DescribeQuorumResponseTopicData> = "topics", since 0;
+        topics: Vec<DescribeQuorumResponseTopicData> = "topics";
         nodes: Vec<DescribedNodeData> = "nodes", since 2;
     }
 
     /// The topic of the metadata log.
     pub struct DescribeQuorumResponseTopicData {
         /// `__cluster_metadata`.
-        name: Arc<str> = "topicName", since 0;
-        partitions: Vec<DescribeQuorumResponsePartitionData> = "partitions", since 0;
+        name: Arc<str> = "topicName";
+        partitions: Vec<DescribeQuorumResponsePartitionData> = "partitions";
     }
 
     /// The wire form of the partition of a [`DescribeQuorumResponse`].
     pub struct DescribeQuorumResponsePartitionData {
         /// Always 0.
-        index: i32 = "partitionIndex", since 0;
-        error_code: Errors = "errorCode", since 0;
+        index: i32 = "partitionIndex";
+        error_code: Errors = "errorCode";
         /// Unused by Raft.
         error_message: Option<String> = ignorable "errorMessage", since 2, default Some(String::new());
-        leader_id: i32 = "leaderId", since 0;
-        leader_epoch: i32 = "leaderEpoch", since 0;
+        leader_id: i32 = "leaderId";
+        leader_epoch: i32 = "leaderEpoch";
         /// High watermark of the leader; −1 if unknown.
-        high_watermark: i64 = "highWatermark", since 0;
-        current_voters: Vec<ReplicaStateData> = "currentVoters", since 0;
-        observers: Vec<ReplicaStateData> = "observers", since 0;
+        high_watermark: i64 = "highWatermark";
+        current_voters: Vec<ReplicaStateData> = "currentVoters";
+        observers: Vec<ReplicaStateData> = "observers";
     }
 
     /// The state of one replica, as the leader knows it.
     pub struct ReplicaStateData {
-        replica_id: i32 = "replicaId", since 0;
+        replica_id: i32 = "replicaId";
         replica_directory_id: Uuid = "replicaDirectoryId", since 2;
         /// Log end offset of the replica; −1 if unknown.
-        log_end_offset: i64 = "logEndOffset", since 0;
+        log_end_offset: i64 = "logEndOffset";
         /// Time of the last fetch, in ms since 1970; −1 if unknown.
         last_fetch_timestamp: i64 = ignorable "lastFetchTimestamp", since 1, default -1;
         /// Last time at which the replica was caught up with the leader, in ms since 1970; −1 if unknown.

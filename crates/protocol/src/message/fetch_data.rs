@@ -15,14 +15,14 @@ message! {
         replica_id: i32 = "replicaId", since 0 until 14, default -1;
         replica_state: ReplicaStateData = "replicaState", since 15, tag 1;
         /// How long the leader may wait before it responds, in ms.
-        max_wait_ms: i32 = "maxWaitMs", since 0;
-        min_bytes: i32 = "minBytes", since 0;
+        max_wait_ms: i32 = "maxWaitMs";
+        min_bytes: i32 = "minBytes";
         /// Maximum number of bytes of batches in the response.
         max_bytes: i32 = ignorable "maxBytes", since 3, default i32::MAX;
         isolation_level: i8 = ignorable "isolationLevel", since 4;
         session_id: i32 = ignorable "sessionId", since 7;
         session_epoch: i32 = ignorable "sessionEpoch", since 7, default -1;
-        topics: Vec<FetchTopic> = "topics", since 0;
+        topics: Vec<FetchTopic> = "topics";
         forgotten_topics_data: Vec<ForgottenTopicData> = "forgottenTopicsData", since 7;
         rack_id: String = ignorable "rackId", since 11;
     }
@@ -39,21 +39,21 @@ message! {
         /// `__cluster_metadata`.
         name: Arc<str> = ignorable "topic", since 0 until 12;
         id: Uuid = ignorable "topicId", since 13;
-        partitions: Vec<FetchPartition> = "partitions", since 0;
+        partitions: Vec<FetchPartition> = "partitions";
     }
 
     /// The partition of the metadata log.
     pub struct FetchPartition {
         /// Always 0.
-        index: i32 = "partition", since 0;
+        index: i32 = "partition";
         /// The sender's epoch.
         current_leader_epoch: i32 = ignorable "currentLeaderEpoch", since 9, default -1;
         /// The sender's log end offset.
-        fetch_offset: i64 = "fetchOffset", since 0;
+        fetch_offset: i64 = "fetchOffset";
         /// Epoch of the sender's last record.
         last_fetched_epoch: i32 = "lastFetchedEpoch", since 12, default -1;
         log_start_offset: i64 = ignorable "logStartOffset", since 5, default -1;
-        partition_max_bytes: i32 = "partitionMaxBytes", since 0;
+        partition_max_bytes: i32 = "partitionMaxBytes";
         /// Id of the sender's directory.
         replica_directory_id: Uuid = ignorable "replicaDirectoryId", since 17, tag 0;
         /// The high watermark that the sender knows.
@@ -73,7 +73,7 @@ message! {
         error_code: Errors = ignorable "errorCode", since 7;
         session_id: i32 = "sessionId", since 7;
         /// The topic of the metadata log; empty if there is a top-level error.
-        responses: Vec<FetchResponseTopicData> = "responses", since 0;
+        responses: Vec<FetchResponseTopicData> = "responses";
         /// Endpoint of the leader; empty if unknown.
         node_endpoints: Vec<FetchEndpointData> = "nodeEndpoints", since 16, tag 0;
     }
@@ -83,16 +83,16 @@ message! {
         /// `__cluster_metadata`.
         name: Arc<str> = ignorable "topic", since 0 until 12;
         id: Uuid = ignorable "topicId", since 13;
-        partitions: Vec<FetchResponsePartitionData> = "partitions", since 0;
+        partitions: Vec<FetchResponsePartitionData> = "partitions";
     }
 
     /// The wire form of the partition of a [`super::FetchResponse`].
     pub struct FetchResponsePartitionData {
         /// Always 0.
-        index: i32 = "partitionIndex", since 0;
-        error_code: Errors = "errorCode", since 0;
+        index: i32 = "partitionIndex";
+        error_code: Errors = "errorCode";
         /// High watermark of the leader; −1 if unknown.
-        high_watermark: i64 = "highWatermark", since 0;
+        high_watermark: i64 = "highWatermark";
         last_stable_offset: i64 = ignorable "lastStableOffset", since 4, default -1;
         /// The leader's log start offset.
         log_start_offset: i64 = ignorable "logStartOffset", since 5, default -1;
@@ -104,7 +104,7 @@ message! {
         aborted_transactions: Option<Vec<AbortedTransactionData>> = ignorable "abortedTransactions",
             since 4, default Some(Vec::new());
         preferred_read_replica: i32 = "preferredReadReplica", since 11, default -1;
-        records: Option<Bytes> = "records", since 0;
+        records: Option<Bytes> = "records";
     }
 
     /// The end of an epoch; both fields are −1 if it is not set.
@@ -121,8 +121,8 @@ message! {
 
     /// Id of a snapshot; both fields are −1 if it is not set.
     pub struct FetchSnapshotIdData {
-        end_offset: i64 = "endOffset", since 0, default -1;
-        epoch: i32 = "epoch", since 0, default -1;
+        end_offset: i64 = "endOffset", default -1;
+        epoch: i32 = "epoch", default -1;
     }
 
     /// An aborted transaction of a producer. The metadata log has none.

@@ -17,16 +17,16 @@ use super::rpc::{
 rpc! {
     /// `FETCH_SNAPSHOT` (KIP-630).
     pub struct FetchSnapshotRequest in FetchSnapshotRequestData {
-        cluster_id: Option<Arc<str>> = "clusterId", since 0, tag 0;
-        replica_id: i32 = "replicaId", since 0, default -1;
+        cluster_id: Option<Arc<str>> = "clusterId", tag 0;
+        replica_id: i32 = "replicaId", default -1;
         /// Maximum number of bytes of the snapshot in the response.
-        max_bytes: i32 = "maxBytes", since 0, default i32::MAX;
+        max_bytes: i32 = "maxBytes", default i32::MAX;
         + topics: FetchSnapshotTopic "name", FetchSnapshotPartition "partition" {
             /// The sender's epoch.
-            current_leader_epoch: i32 = "currentLeaderEpoch", since 0;
-            snapshot_id: OffsetAndEpoch as SnapshotIdData = "snapshotId", since 0;
+            current_leader_epoch: i32 = "currentLeaderEpoch";
+            snapshot_id: OffsetAndEpoch as SnapshotIdData = "snapshotId";
             /// Position of the first requested byte.
-            position: i64 = "position", since 0;
+            position: i64 = "position";
             /// Id of the sender's directory (v1+).
             replica_directory_id: Uuid = ignorable "replicaDirectoryId", since 1, tag 0;
         }
@@ -75,10 +75,10 @@ impl FetchSnapshotResponse {
 message! {
     /// Response to [`FetchSnapshotRequest`].
     pub struct FetchSnapshotResponseData {
-        throttle_time_ms: i32 = ignorable "throttleTimeMs", since 0;
-        error_code: Errors = "errorCode", since 0;
+        throttle_time_ms: i32 = ignorable "throttleTimeMs";
+        error_code: Errors = "errorCode";
         /// The topic of the metadata log; empty if there is a top-level error.
-        topics: Vec<FetchSnapshotResponseTopicData> = "topics", since 0;
+        topics: Vec<FetchSnapshotResponseTopicData> = "topics";
         /// Endpoint of the leader; empty if unknown.
         node_endpoints: Vec<NodeEndpointData> = "nodeEndpoints", since 1, tag 0;
     }
@@ -86,28 +86,28 @@ message! {
     /// The topic of the metadata log.
     pub struct FetchSnapshotResponseTopicData {
         /// `__cluster_metadata`.
-        name: Arc<str> = "name", since 0;
-        partitions: Vec<FetchSnapshotResponsePartitionData> = "partitions", since 0;
+        name: Arc<str> = "name";
+        partitions: Vec<FetchSnapshotResponsePartitionData> = "partitions";
     }
 
     /// The wire form of the partition of a [`FetchSnapshotResponse`].
     pub struct FetchSnapshotResponsePartitionData {
         /// Always 0.
-        index: i32 = "index", since 0;
-        error_code: Errors = "errorCode", since 0;
-        snapshot_id: SnapshotIdData = "snapshotId", since 0;
-        current_leader: CurrentLeaderData = "currentLeader", since 0, tag 0;
+        index: i32 = "index";
+        error_code: Errors = "errorCode";
+        snapshot_id: SnapshotIdData = "snapshotId";
+        current_leader: CurrentLeaderData = "currentLeader", tag 0;
         /// Size of the whole snapshot file in bytes.
-        size: i64 = "size", since 0;
+        size: i64 = "size";
         /// Position of the first byte in this response.
-        position: i64 = "position", since 0;
-        unaligned_records: Bytes = "unalignedRecords", since 0;
+        position: i64 = "position";
+        unaligned_records: Bytes = "unalignedRecords";
     }
 
     /// The leader known to the responder.
     pub struct CurrentLeaderData {
-        leader_id: i32 = "leaderId", since 0;
-        leader_epoch: i32 = "leaderEpoch", since 0;
+        leader_id: i32 = "leaderId";
+        leader_epoch: i32 = "leaderEpoch";
     }
 }
 

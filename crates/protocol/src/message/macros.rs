@@ -12,8 +12,8 @@ macro_rules! rpc {
         $(#[$meta:meta])*
         pub struct $name:ident in $data:ident {
             $(- $unused:ident: $unused_type:ty = $unused_json:literal;)*
-            $($(#[$doc:meta])* $field:ident: $type:ty $(as $as:ty)? = $($ignorable:ident)? $json:literal,
-                since $since:literal $(, default $default:expr)? $(, tag $tag:literal)?;)*
+            $($(#[$doc:meta])* $field:ident: $type:ty $(as $as:ty)? = $($ignorable:ident)? $json:literal
+                $(, since $since:literal)? $(, default $default:expr)? $(, tag $tag:literal)?;)*
         }
     ) => {
         $(#[$meta])*
@@ -26,9 +26,9 @@ macro_rules! rpc {
             $(#[$meta])*
             pub struct $data {
                 $(/// Unused by Raft.
-                $unused: $unused_type = $unused_json, since 0;)*
-                $($(#[$doc])* $field: $crate::message::macros::rpc!(@data $type $(, $as)?) = $($ignorable)? $json,
-                    since $since $(, default $default)? $(, tag $tag)?;)*
+                $unused: $unused_type = $unused_json;)*
+                $($(#[$doc])* $field: $crate::message::macros::rpc!(@data $type $(, $as)?) = $($ignorable)? $json
+                    $(, since $since)? $(, default $default)? $(, tag $tag)?;)*
             }
         }
 
@@ -53,14 +53,14 @@ macro_rules! rpc {
     (
         $(#[$meta:meta])*
         pub struct $name:ident in $data:ident {
-            $($(#[$doc:meta])* $field:ident: $type:ty $(as $as:ty)? = $($ignorable:ident)? $json:literal,
-                since $since:literal $(, default $default:expr)? $(, tag $tag:literal)?;)*
+            $($(#[$doc:meta])* $field:ident: $type:ty $(as $as:ty)? = $($ignorable:ident)? $json:literal
+                $(, since $since:literal)? $(, default $default:expr)? $(, tag $tag:literal)?;)*
             + topics: $topic:ident $topic_name:literal, $partition:ident $index:literal {
-                $($(#[$in_doc:meta])* $in_field:ident: $in_type:ty $(as $in_as:ty)? = $($in_ignorable:ident)? $in_json:literal,
-                    since $in_since:literal $(, default $in_default:expr)? $(, tag $in_tag:literal)?;)*
+                $($(#[$in_doc:meta])* $in_field:ident: $in_type:ty $(as $in_as:ty)? = $($in_ignorable:ident)? $in_json:literal
+                    $(, since $in_since:literal)? $(, default $in_default:expr)? $(, tag $in_tag:literal)?;)*
             }
-            $($(#[$last_doc:meta])* $last:ident: $last_type:ty $(as $last_as:ty)? = $($last_ignorable:ident)? $last_json:literal,
-                since $last_since:literal;)*
+            $($(#[$last_doc:meta])* $last:ident: $last_type:ty $(as $last_as:ty)? = $($last_ignorable:ident)? $last_json:literal
+                $(, since $last_since:literal)?;)*
         }
     ) => {
         $(#[$meta])*
@@ -75,26 +75,26 @@ macro_rules! rpc {
         ::records::wire::message! {
             $(#[$meta])*
             pub struct $data {
-                $($(#[$doc])* $field: $crate::message::macros::rpc!(@data $type $(, $as)?) = $($ignorable)? $json,
-                    since $since $(, default $default)? $(, tag $tag)?;)*
-                topics: Vec<$topic> = "topics", since 0;
-                $($(#[$last_doc])* $last: $crate::message::macros::rpc!(@data $last_type $(, $last_as)?) = $($last_ignorable)? $last_json,
-                    since $last_since;)*
+                $($(#[$doc])* $field: $crate::message::macros::rpc!(@data $type $(, $as)?) = $($ignorable)? $json
+                    $(, since $since)? $(, default $default)? $(, tag $tag)?;)*
+                topics: Vec<$topic> = "topics";
+                $($(#[$last_doc])* $last: $crate::message::macros::rpc!(@data $last_type $(, $last_as)?) = $($last_ignorable)? $last_json
+                    $(, since $last_since)?;)*
             }
 
             /// The topic of the metadata log.
             pub struct $topic {
                 /// `__cluster_metadata`.
-                name: std::sync::Arc<str> = $topic_name, since 0;
-                partitions: Vec<$partition> = "partitions", since 0;
+                name: std::sync::Arc<str> = $topic_name;
+                partitions: Vec<$partition> = "partitions";
             }
 
             /// The partition of the metadata log.
             pub struct $partition {
                 /// Always 0.
-                index: i32 = $index, since 0;
-                $($(#[$in_doc])* $in_field: $crate::message::macros::rpc!(@data $in_type $(, $in_as)?) = $($in_ignorable)? $in_json,
-                    since $in_since $(, default $in_default)? $(, tag $in_tag)?;)*
+                index: i32 = $index;
+                $($(#[$in_doc])* $in_field: $crate::message::macros::rpc!(@data $in_type $(, $in_as)?) = $($in_ignorable)? $in_json
+                    $(, since $in_since)? $(, default $in_default)? $(, tag $in_tag)?;)*
             }
         }
 
@@ -148,7 +148,7 @@ macro_rules! response {
 
         $(#[$partition_meta:meta])*
         pub struct $typed_partition:ident in $partition:ident {
-            $($(#[$doc:meta])* $field:ident: $type:ty = $json:literal, since $since:literal;)*
+            $($(#[$doc:meta])* $field:ident: $type:ty = $json:literal;)*
         }
     ) => {
         $(#[$meta])*
@@ -177,9 +177,9 @@ macro_rules! response {
         ::records::wire::message! {
             $(#[$meta])*
             pub struct $data {
-                error_code: Errors = "errorCode", since 0;
+                error_code: Errors = "errorCode";
                 /// The topic of the metadata log; empty if there is a top-level error.
-                topics: Vec<$topic> = "topics", since 0;
+                topics: Vec<$topic> = "topics";
                 /// Endpoint of the leader; empty if unknown.
                 node_endpoints: Vec<$crate::message::rpc::NodeEndpointData> = "nodeEndpoints", since 1, tag 0;
             }
@@ -187,15 +187,15 @@ macro_rules! response {
             /// The topic of the metadata log.
             pub struct $topic {
                 /// `__cluster_metadata`.
-                name: std::sync::Arc<str> = "topicName", since 0;
-                partitions: Vec<$partition> = "partitions", since 0;
+                name: std::sync::Arc<str> = "topicName";
+                partitions: Vec<$partition> = "partitions";
             }
 
             $(#[$partition_meta])*
             pub struct $partition {
                 /// Always 0.
-                index: i32 = "partitionIndex", since 0;
-                $($(#[$doc])* $field: $type = $json, since $since;)*
+                index: i32 = "partitionIndex";
+                $($(#[$doc])* $field: $type = $json;)*
             }
         }
 

@@ -16,14 +16,14 @@ use crate::Endpoints;
 rpc! {
     /// `BEGIN_QUORUM_EPOCH`: a new leader announces itself to the voters.
     pub struct BeginQuorumEpochRequest in BeginQuorumEpochRequestData {
-        cluster_id: Option<Arc<str>> = "clusterId", since 0;
+        cluster_id: Option<Arc<str>> = "clusterId";
         /// Id of the receiver in the sender's voter set; −1 in v0.
         voter_id: i32 = ignorable "voterId", since 1, default -1;
         + topics: BeginQuorumEpochTopic "topicName", BeginQuorumEpochPartition "partitionIndex" {
             /// Id of the receiver's directory (v1+).
             voter_directory_id: Uuid = ignorable "voterDirectoryId", since 1;
-            leader_id: i32 = "leaderId", since 0;
-            leader_epoch: i32 = "leaderEpoch", since 0;
+            leader_id: i32 = "leaderId";
+            leader_epoch: i32 = "leaderEpoch";
         }
         /// Addresses of the leader (v1+).
         leader_endpoints: Endpoints as Vec<ListenerData> = ignorable "leaderEndpoints", since 1;
@@ -46,24 +46,24 @@ pub struct EndQuorumEpochRequest {
 message! {
     /// `END_QUORUM_EPOCH`.
     pub struct EndQuorumEpochRequestData {
-        cluster_id: Option<Arc<str>> = "clusterId", since 0;
-        topics: Vec<EndQuorumEpochTopic> = "topics", since 0;
+        cluster_id: Option<Arc<str>> = "clusterId";
+        topics: Vec<EndQuorumEpochTopic> = "topics";
         leader_endpoints: Vec<ListenerData> = ignorable "leaderEndpoints", since 1;
     }
 
     /// The topic of the metadata log.
     pub struct EndQuorumEpochTopic {
         /// `__cluster_metadata`.
-        name: Arc<str> = "topicName", since 0;
-        partitions: Vec<EndQuorumEpochPartition> = "partitions", since 0;
+        name: Arc<str> = "topicName";
+        partitions: Vec<EndQuorumEpochPartition> = "partitions";
     }
 
     /// The partition of the metadata log.
     pub struct EndQuorumEpochPartition {
         /// Always 0.
-        index: i32 = "partitionIndex", since 0;
-        leader_id: i32 = "leaderId", since 0;
-        leader_epoch: i32 = "leaderEpoch", since 0;
+        index: i32 = "partitionIndex";
+        leader_id: i32 = "leaderId";
+        leader_epoch: i32 = "leaderEpoch";
         /// Ids of the voters that should try to become leader next.
         preferred_successors: Vec<i32> = ignorable "preferredSuccessors", since 0 until 0;
         /// The voters that should try to become leader next, with their directory ids.
@@ -144,10 +144,10 @@ response! {
 
     /// The partition of a [`QuorumEpochResponse`].
     pub struct QuorumEpochPartitionResponse in QuorumEpochResponsePartitionData {
-        error_code: Errors = "errorCode", since 0;
+        error_code: Errors = "errorCode";
         /// Leader known to the responder; −1 if unknown.
-        leader_id: i32 = "leaderId", since 0;
+        leader_id: i32 = "leaderId";
         /// The responder's epoch.
-        leader_epoch: i32 = "leaderEpoch", since 0;
+        leader_epoch: i32 = "leaderEpoch";
     }
 }

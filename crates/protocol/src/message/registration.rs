@@ -7,39 +7,39 @@ use super::rpc::{ContentError, Rpc};
 message! {
     /// `CONTROLLER_REGISTRATION` (KIP-919).
     pub struct ControllerRegistrationRequest {
-        controller_id: i32 = "controllerId", since 0;
+        controller_id: i32 = "controllerId";
         /// A random id that is regenerated at each process start.
-        incarnation_id: Uuid = "incarnationId", since 0;
+        incarnation_id: Uuid = "incarnationId";
         /// Whether the controller is ready for a migration from `ZooKeeper`.
-        zk_migration_ready: bool = "zkMigrationReady", since 0;
+        zk_migration_ready: bool = "zkMigrationReady";
         /// Listeners of the controller. The metadata records preserve this order.
-        listeners: Vec<RegisteredListener> = "listeners", since 0;
+        listeners: Vec<RegisteredListener> = "listeners";
         /// Features that the controller supports. The metadata records preserve this order.
-        features: Vec<RegisteredFeature> = "features", since 0;
+        features: Vec<RegisteredFeature> = "features";
     }
 
     /// A listener of a [`ControllerRegistrationRequest`].
     pub struct RegisteredListener {
-        name: String = "name", since 0;
-        host: String = "host", since 0;
-        port: u16 = "port", since 0;
+        name: String = "name";
+        host: String = "host";
+        port: u16 = "port";
         /// Id of the security protocol; 0 is PLAINTEXT.
-        security_protocol: i16 = "securityProtocol", since 0;
+        security_protocol: i16 = "securityProtocol";
     }
 
     /// A feature of a [`ControllerRegistrationRequest`].
     pub struct RegisteredFeature {
-        name: String = "name", since 0;
-        min_supported_version: i16 = "minSupportedVersion", since 0;
-        max_supported_version: i16 = "maxSupportedVersion", since 0;
+        name: String = "name";
+        min_supported_version: i16 = "minSupportedVersion";
+        max_supported_version: i16 = "maxSupportedVersion";
     }
 
     /// Response to [`ControllerRegistrationRequest`].
     pub struct ControllerRegistrationResponse {
         /// How long the receiver throttled the sender, in ms.
-        throttle_time_ms: i32 = "throttleTimeMs", since 0;
-        error_code: Errors = "errorCode", since 0;
-        error_message: Option<String> = "errorMessage", since 0;
+        throttle_time_ms: i32 = "throttleTimeMs";
+        error_code: Errors = "errorCode";
+        error_message: Option<String> = "errorMessage";
     }
 }
 

@@ -71,28 +71,28 @@ impl<T: Clone> WireField<T> for T {
 message! {
     /// The address of a listener.
     pub struct ListenerData {
-        name: Arc<str> = "name", since 0;
-        host: Arc<str> = "host", since 0;
-        port: u16 = "port", since 0;
+        name: Arc<str> = "name";
+        host: Arc<str> = "host";
+        port: u16 = "port";
     }
 
     /// Address of the leader.
     pub struct NodeEndpointData {
-        node_id: i32 = "nodeId", since 0;
-        host: Arc<str> = "host", since 0;
-        port: u16 = "port", since 0;
+        node_id: i32 = "nodeId";
+        host: Arc<str> = "host";
+        port: u16 = "port";
     }
 
     /// The end offset and epoch that identify a snapshot.
     pub struct SnapshotIdData {
-        end_offset: i64 = "endOffset", since 0;
-        epoch: i32 = "epoch", since 0;
+        end_offset: i64 = "endOffset";
+        epoch: i32 = "epoch";
     }
 
     /// The range of `kraft.version` levels that a voter supports.
     pub struct KRaftVersionFeatureData {
-        min: i16 = "minSupportedVersion", since 0;
-        max: i16 = "maxSupportedVersion", since 0;
+        min: i16 = "minSupportedVersion";
+        max: i16 = "maxSupportedVersion";
     }
 }
 

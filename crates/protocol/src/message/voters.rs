@@ -14,12 +14,12 @@ rpc! {
     /// `ADD_RAFT_VOTER` (KIP-853).
     pub struct AddRaftVoterRequest in AddRaftVoterRequestData {
         /// `None` skips the cluster id check.
-        cluster_id: Option<Arc<str>> = "clusterId", since 0;
+        cluster_id: Option<Arc<str>> = "clusterId";
         /// How long the sender waits for the response, in ms.
-        timeout_ms: i32 = "timeoutMs", since 0;
-        voter_id: i32 = "voterId", since 0;
-        voter_directory_id: Uuid = "voterDirectoryId", since 0;
-        listeners: Endpoints as Vec<ListenerData> = "listeners", since 0;
+        timeout_ms: i32 = "timeoutMs";
+        voter_id: i32 = "voterId";
+        voter_directory_id: Uuid = "voterDirectoryId";
+        listeners: Endpoints as Vec<ListenerData> = "listeners";
         /// Whether the leader responds only after the change is committed. If not, it responds after the append (v1+).
         ack_when_committed: bool = "ackWhenCommitted", since 1, default true;
     }
@@ -29,9 +29,9 @@ rpc! {
     /// `REMOVE_RAFT_VOTER` (KIP-853).
     pub struct RemoveRaftVoterRequest in RemoveRaftVoterRequestData {
         /// `None` skips the cluster id check.
-        cluster_id: Option<Arc<str>> = "clusterId", since 0;
-        voter_id: i32 = "voterId", since 0;
-        voter_directory_id: Uuid = "voterDirectoryId", since 0;
+        cluster_id: Option<Arc<str>> = "clusterId";
+        voter_id: i32 = "voterId";
+        voter_directory_id: Uuid = "voterDirectoryId";
     }
 }
 
@@ -40,9 +40,9 @@ rpc! {
     pub struct VoterChangeResponse in VoterChangeResponseData {
         // `-` marks a field that exists only on the wire.
         - throttle_time_ms: i32 = "throttleTimeMs";
-        error_code: Errors = "errorCode", since 0;
+        error_code: Errors = "errorCode";
         /// Explanation of the error; `None` if Kafka sends the standard text of the code.
-        error_message: Option<String> = ignorable "errorMessage", since 0;
+        error_message: Option<String> = ignorable "errorMessage";
     }
 }
 
@@ -67,14 +67,14 @@ impl VoterChangeResponse {
 rpc! {
     /// `UPDATE_RAFT_VOTER` (KIP-853).
     pub struct UpdateRaftVoterRequest in UpdateRaftVoterRequestData {
-        cluster_id: Option<Arc<str>> = "clusterId", since 0;
+        cluster_id: Option<Arc<str>> = "clusterId";
         /// The sender's epoch.
-        current_leader_epoch: i32 = "currentLeaderEpoch", since 0;
-        voter_id: i32 = "voterId", since 0;
-        voter_directory_id: Uuid = "voterDirectoryId", since 0;
-        listeners: Endpoints as Vec<ListenerData> = "listeners", since 0;
+        current_leader_epoch: i32 = "currentLeaderEpoch";
+        voter_id: i32 = "voterId";
+        voter_directory_id: Uuid = "voterDirectoryId";
+        listeners: Endpoints as Vec<ListenerData> = "listeners";
         /// The levels of kraft.version that the voter supports.
-        kraft_version_feature: SupportedVersionRange as KRaftVersionFeatureData = "kRaftVersionFeature", since 0;
+        kraft_version_feature: SupportedVersionRange as KRaftVersionFeatureData = "kRaftVersionFeature";
     }
 }
 
@@ -93,19 +93,19 @@ pub struct UpdateRaftVoterResponse {
 message! {
     /// Response to [`UpdateRaftVoterRequest`].
     pub struct UpdateRaftVoterResponseData {
-        throttle_time_ms: i32 = "throttleTimeMs", since 0;
-        error_code: Errors = "errorCode", since 0;
-        current_leader: CurrentLeaderData = "currentLeader", since 0, tag 0;
+        throttle_time_ms: i32 = "throttleTimeMs";
+        error_code: Errors = "errorCode";
+        current_leader: CurrentLeaderData = "currentLeader", tag 0;
     }
 
     /// The leader known to the responder.
     pub struct CurrentLeaderData {
         /// Node id of the leader; −1 if unknown.
-        leader_id: i32 = "leaderId", since 0, default -1;
-        leader_epoch: i32 = "leaderEpoch", since 0, default -1;
+        leader_id: i32 = "leaderId", default -1;
+        leader_epoch: i32 = "leaderEpoch", default -1;
         /// Host of the leader; empty if unknown.
-        host: Arc<str> = "host", since 0;
-        port: i32 = "port", since 0;
+        host: Arc<str> = "host";
+        port: i32 = "port";
     }
 }
 

@@ -7,38 +7,38 @@ message! {
     /// A configuration entry was set or removed.
     pub struct ConfigRecord {
         /// 2: topic; 4: broker; 16: client metrics; 32: group.
-        resource_type: i8 = "resourceType", since 0;
+        resource_type: i8 = "resourceType";
         /// Name of the topic, id of the broker and so on; empty for the default of all brokers.
-        resource_name: String = "resourceName", since 0;
-        name: String = "name", since 0;
+        resource_name: String = "resourceName";
+        name: String = "name";
         /// The new value; `None` removes the entry. It is marked `secret` because some configs hold credentials.
-        value: Option<String> = secret "value", since 0, default Some(String::new());
+        value: Option<String> = secret "value", default Some(String::new());
     }
 
     /// A client quota was set or removed.
     pub struct ClientQuotaRecord {
         /// The entity to which the quota applies.
-        entity: Vec<EntityData> = "entity", since 0;
+        entity: Vec<EntityData> = "entity";
         /// The name of the quota, such as `producer_byte_rate`.
-        key: String = "key", since 0;
+        key: String = "key";
         /// The limit, in the unit of this quota.
-        value: Float64 = "value", since 0;
-        remove: bool = "remove", since 0;
+        value: Float64 = "value";
+        remove: bool = "remove";
     }
 
     /// One part of the entity to which a quota applies.
     pub struct EntityData {
         /// `user`, `client-id` or `ip`.
-        entity_type: String = "entityType", since 0;
+        entity_type: String = "entityType";
         /// Name of the user, client or address; `None` for the default of this type.
-        entity_name: Option<String> = "entityName", since 0, default Some(String::new());
+        entity_name: Option<String> = "entityName", default Some(String::new());
     }
 
     /// A broker received a block of producer ids.
     pub struct ProducerIdsRecord {
-        broker_id: i32 = "brokerId", since 0;
-        broker_epoch: i64 = "brokerEpoch", since 0, default -1;
+        broker_id: i32 = "brokerId";
+        broker_epoch: i64 = "brokerEpoch", default -1;
         /// First id of the next block.
-        next_producer_id: i64 = "nextProducerId", since 0;
+        next_producer_id: i64 = "nextProducerId";
     }
 }

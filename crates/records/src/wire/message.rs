@@ -8,15 +8,16 @@
 ///     /// A topic was created.
 ///     pub struct TopicRecord {
 ///         /// The name of the topic.
-///         name: String = "name", since 0;
+///         name: String = "name";
 ///         tags: Option<Vec<i32>> = "tags", since 2, default None, tag 0;
-///         password: Bytes = secret "password", since 0;
+///         password: Bytes = secret "password";
 ///     }
 /// }
 /// ```
 ///
 /// The fields are in the order of Kafka's schema. The string is the field's JSON name, and `since 0 until 12` its inclusive range of
-/// versions. Without `default`, a field has the default value of its type. One modifier may precede the JSON name:
+/// versions. Without `since`, a field is in every version. Without `default`, it has the default value of its type. One modifier may
+/// precede the JSON name:
 ///
 /// * `ignorable`: a version without the field silently drops its value. Otherwise, encoding a non-default value in such a version fails.
 /// * `secret`: the field may contain a credential.
@@ -29,8 +30,8 @@ macro_rules! __message {
         pub struct $name:ident {
             $(
                 $(#[$field_meta:meta])*
-                $field:ident: $type:ty = $($modifier:ident)? $json:literal,
-                    since $since:literal $(until $until:literal)? $(, default $default:expr)? $(, tag $tag:literal)?;
+                $field:ident: $type:ty = $($modifier:ident)? $json:literal
+                    $(, since $since:literal $(until $until:literal)?)? $(, default $default:expr)? $(, tag $tag:literal)?;
             )*
         }
     )*) => {$(
@@ -62,8 +63,8 @@ macro_rules! __message {
                     $crate::wire::FieldSchema {
                         name: $json,
                         kind: <$type as $crate::wire::Wire>::KIND,
-                        since: $since,
-                        until: $crate::wire::message!(@until $($until)?),
+                        since: $crate::wire::message!(@since $($since)?),
+                        until: $crate::wire::message!(@until $($($until)?)?),
                         ignorable: $crate::wire::message!(@ignorable $($modifier)?),
                         tag: $crate::wire::message!(@tag $($tag)?),
                         exposure: $crate::wire::message!(@exposure $($modifier)?),
@@ -72,7 +73,7 @@ macro_rules! __message {
                                 $crate::wire::message!(@default $type $(, $default)?);
                             $crate::wire::Wire::visit(
                                 &default,
-                                $crate::wire::Layout::flexible($since),
+                                $crate::wire::Layout::flexible($crate::wire::message!(@since $($since)?)),
                                 visitor,
                             );
                         },
@@ -208,6 +209,8 @@ macro_rules! __message {
     (@default $type:ty, $default:expr) => { $default };
     (@tag) => { None };
     (@tag $tag:literal) => { Some($tag) };
+    (@since) => { 0 };
+    (@since $since:literal) => { $since };
     (@until) => { i16::MAX };
     (@until $until:literal) => { $until };
     (@ignorable ignorable) => { true };
