@@ -31,39 +31,47 @@ pub enum Purpose {
     Fix(&'static KnownBug),
 }
 
-/// An entry without its purpose.
-pub(super) struct Unclassified(HistoryEntry);
-
+/// A change that Kafka intended, for this reason.
 pub(super) const fn change(
     rule: &'static str,
     since: Release,
     behaviour: &'static str,
     commit: Option<&'static str>,
     reference: &'static str,
-) -> Unclassified {
-    Unclassified(HistoryEntry {
+    reason: &'static str,
+) -> HistoryEntry {
+    HistoryEntry {
         rule,
         since,
         behaviour,
         commit,
         reference,
-        purpose: Purpose::Intended(""),
-    })
+        purpose: Purpose::Intended(reason),
+    }
 }
 
-impl Unclassified {
-    pub(super) const fn because(self, reason: &'static str) -> HistoryEntry {
-        HistoryEntry {
-            purpose: Purpose::Intended(reason),
-            ..self.0
-        }
+/// A change that fixes `bug`, whose id is also its reference.
+pub(super) const fn fix(
+    rule: &'static str,
+    since: Release,
+    behaviour: &'static str,
+    commit: Option<&'static str>,
+    bug: &'static KnownBug,
+) -> HistoryEntry {
+    HistoryEntry {
+        rule,
+        since,
+        behaviour,
+        commit,
+        reference: bug.id,
+        purpose: Purpose::Fix(bug),
     }
+}
 
-    pub(super) const fn fixes(self, bug: &'static KnownBug) -> HistoryEntry {
-        HistoryEntry {
-            purpose: Purpose::Fix(bug),
-            ..self.0
-        }
+impl HistoryEntry {
+    /// For a fix that came with another ticket, KIP or pull request than that of its bug.
+    pub(super) const fn tracked_as(self, reference: &'static str) -> Self {
+        HistoryEntry { reference, ..self }
     }
 }
 
