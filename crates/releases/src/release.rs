@@ -61,15 +61,8 @@ impl RuleSet {
     /// The name of the rule set, such as `3.9` or `kip-1170`.
     pub fn name(self) -> &'static str {
         match self {
-            RuleSet::V3_7 => "3.7",
-            RuleSet::V3_8 => "3.8",
-            RuleSet::V3_9 => "3.9",
-            RuleSet::V4_0 => "4.0",
-            RuleSet::V4_1 => "4.1",
-            RuleSet::V4_2 => "4.2",
-            RuleSet::V4_3 => "4.3",
-            RuleSet::V4_4 => "4.4",
             RuleSet::Kip1170 => "kip-1170",
+            published => published.line().name(),
         }
     }
 }
