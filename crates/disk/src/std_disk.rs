@@ -24,8 +24,8 @@ pub struct StdDisk {
     is_secret: Option<fn(&str) -> bool>,
 }
 
-fn disk_error(operation: Operation, path: &str, error: &io::Error) -> DiskError {
-    match error.kind() {
+fn disk_error(operation: Operation, path: &str) -> impl Fn(io::Error) -> DiskError + Copy {
+    move |error| match error.kind() {
         io::ErrorKind::NotFound => DiskError::not_found(operation, path),
         _ => DiskError::failed(operation, path, &error.to_string()),
     }
@@ -59,7 +59,7 @@ impl StdDisk {
     }
 
     fn regular_file_metadata(operation: Operation, path: &str) -> Result<fs::Metadata> {
-        let metadata = fs::metadata(path).map_err(|error| disk_error(operation, path, &error))?;
+        let metadata = fs::metadata(path).map_err(disk_error(operation, path))?;
         if metadata.is_dir() {
             return refuse(operation, path, IS_A_DIRECTORY);
         }
@@ -143,7 +143,7 @@ fn kind_of(metadata: &fs::Metadata) -> EntryKind {
 
 impl Disk for StdDisk {
     fn list(&mut self, dir: &str) -> Result<Vec<Entry>> {
-        let to_disk_error = |error| disk_error(Operation::List, dir, &error);
+        let to_disk_error = disk_error(Operation::List, dir);
         let mut entries = Vec::new();
         for entry in fs::read_dir(Self::or_current_dir(dir)).map_err(to_disk_error)? {
             entries.extend(read_entry(&entry.map_err(to_disk_error)?).map_err(to_disk_error)?);
@@ -154,7 +154,7 @@ impl Disk for StdDisk {
 
     fn create_dir_all(&mut self, dir: &str) -> Result<()> {
         fs::create_dir_all(Self::or_current_dir(dir))
-            .map_err(|error| disk_error(Operation::CreateDirectory, dir, &error))
+            .map_err(disk_error(Operation::CreateDirectory, dir))
     }
 
     fn create(&mut self, path: &str) -> Result<()> {
@@ -167,21 +167,21 @@ impl Disk for StdDisk {
             OpenOptions::new().write(true).create(true).truncate(true),
         )
         .map(|_| ())
-        .map_err(|error| disk_error(Operation::Create, path, &error))
+        .map_err(disk_error(Operation::Create, path))
     }
 
     fn append(&mut self, path: &str, bytes: &Bytes) -> Result<()> {
         Self::writable_metadata(Operation::Append, path)?;
         self.open(path, OpenOptions::new().append(true))
             .and_then(|mut file| file.write_all(bytes))
-            .map_err(|error| disk_error(Operation::Append, path, &error))
+            .map_err(disk_error(Operation::Append, path))
     }
 
     fn sync(&mut self, path: &str) -> Result<()> {
         Self::regular_file_metadata(Operation::Sync, path)?;
         File::open(path)
             .and_then(|file| file.sync_all())
-            .map_err(|error| disk_error(Operation::Sync, path, &error))
+            .map_err(disk_error(Operation::Sync, path))
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<()> {
@@ -189,11 +189,11 @@ impl Disk for StdDisk {
         if fs::metadata(to).is_ok_and(|metadata| metadata.is_dir()) {
             return refuse(Operation::Rename, to, IS_A_DIRECTORY);
         }
-        fs::rename(from, to).map_err(|error| disk_error(Operation::Rename, to, &error))
+        fs::rename(from, to).map_err(disk_error(Operation::Rename, to))
     }
 
     fn sync_dir(&mut self, dir: &str) -> Result<()> {
-        let to_disk_error = |error| disk_error(Operation::SyncDirectory, dir, &error);
+        let to_disk_error = disk_error(Operation::SyncDirectory, dir);
         let path = Self::or_current_dir(dir);
         if !fs::metadata(path).map_err(to_disk_error)?.is_dir() {
             return refuse(Operation::SyncDirectory, dir, "not a directory");
@@ -211,22 +211,21 @@ impl Disk for StdDisk {
             .write(true)
             .open(path)
             .and_then(|file| file.set_len(size))
-            .map_err(|error| disk_error(Operation::Truncate, path, &error))
+            .map_err(disk_error(Operation::Truncate, path))
     }
 
     fn remove(&mut self, path: &str) -> Result<()> {
         Self::regular_file_metadata(Operation::Remove, path)?;
-        fs::remove_file(path).map_err(|error| disk_error(Operation::Remove, path, &error))
+        fs::remove_file(path).map_err(disk_error(Operation::Remove, path))
     }
 
     fn remove_dir(&mut self, dir: &str) -> Result<()> {
-        fs::remove_dir_all(dir).map_err(|error| disk_error(Operation::Remove, dir, &error))
+        fs::remove_dir_all(dir).map_err(disk_error(Operation::Remove, dir))
     }
 
     fn read(&mut self, path: &str) -> Result<Bytes> {
         Self::regular_file_metadata(Operation::Read, path)?;
-        regular::read(Path::new(path), MAX_FILE_BYTES)
-            .map_err(|error| disk_error(Operation::Read, path, &error))
+        regular::read(Path::new(path), MAX_FILE_BYTES).map_err(disk_error(Operation::Read, path))
     }
 
     fn read_at(&mut self, path: &str, at: u64, length: u64) -> Result<Bytes> {
@@ -239,7 +238,7 @@ impl Disk for StdDisk {
                 .read_to_end(&mut bytes)?;
             Ok(Bytes::from(bytes))
         };
-        read().map_err(|error: io::Error| disk_error(Operation::Read, path, &error))
+        read().map_err(disk_error(Operation::Read, path))
     }
 
     fn size(&mut self, path: &str) -> Result<Option<u64>> {
@@ -255,7 +254,6 @@ impl Disk for StdDisk {
         let mut permissions =
             Self::regular_file_metadata(Operation::SetReadOnly, path)?.permissions();
         permissions.set_readonly(true);
-        fs::set_permissions(path, permissions)
-            .map_err(|error| disk_error(Operation::SetReadOnly, path, &error))
+        fs::set_permissions(path, permissions).map_err(disk_error(Operation::SetReadOnly, path))
     }
 }
