@@ -5,6 +5,7 @@
 //! later than those in the file.
 
 use bytes::Bytes;
+use records::OffsetAndEpoch;
 
 use crate::Corrupt;
 use crate::text::{checkpoint_entries, number, quoted};
@@ -53,23 +54,11 @@ pub fn to_bytes(entries: &[EpochEntry]) -> Bytes {
 
 /// The leader epoch cache of a log. Epochs and start offsets are both strictly increasing
 /// (4.4:storage/…/LeaderEpochFileCache.java).
+///
+/// Each method that can change the entries returns whether it did. If so, the file must be written.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaderEpochs {
     entries: Vec<EpochEntry>,
-}
-
-/// Whether an operation changed the entries. If so, the file must be written.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[must_use]
-pub enum Changed {
-    Yes,
-    No,
-}
-
-impl From<bool> for Changed {
-    fn from(changed: bool) -> Self {
-        if changed { Self::Yes } else { Self::No }
-    }
 }
 
 impl LeaderEpochs {
@@ -77,7 +66,7 @@ impl LeaderEpochs {
     pub fn from_entries(entries: impl IntoIterator<Item = EpochEntry>) -> LeaderEpochs {
         let mut epochs = LeaderEpochs::default();
         for entry in entries {
-            let _ = epochs.assign(entry.epoch, entry.start_offset);
+            epochs.assign(entry.epoch, entry.start_offset);
         }
         epochs
     }
@@ -97,12 +86,12 @@ impl LeaderEpochs {
 
     /// Adds an entry: `epoch` begins at `start_offset`. Nothing changes if it is already the latest epoch and begins no later.
     /// Otherwise, entries with a higher or equal epoch or start offset are removed.
-    pub fn assign(&mut self, epoch: i32, start_offset: i64) -> Changed {
+    pub fn assign(&mut self, epoch: i32, start_offset: i64) -> bool {
         if let Some(latest) = self.latest()
             && latest.epoch == epoch
             && start_offset >= latest.start_offset
         {
-            return Changed::No;
+            return false;
         }
         while self
             .latest()
@@ -114,56 +103,46 @@ impl LeaderEpochs {
             epoch,
             start_offset,
         });
-        Changed::Yes
+        true
     }
 
     /// Removes the epochs that begin at or after `end_offset`.
-    pub fn truncate_from_end(&mut self, end_offset: i64) -> Changed {
+    pub fn truncate_from_end(&mut self, end_offset: i64) -> bool {
         let old_len = self.entries.len();
         self.entries.retain(|entry| entry.start_offset < end_offset);
-        Changed::from(self.entries.len() != old_len)
+        self.entries.len() != old_len
     }
 
     /// Removes the epochs that ended before `start_offset`. The epoch that contains `start_offset` then begins there.
-    pub fn truncate_from_start(&mut self, start_offset: i64) -> Changed {
+    pub fn truncate_from_start(&mut self, start_offset: i64) -> bool {
         let count_up_to_start = self
             .entries
             .partition_point(|entry| entry.start_offset <= start_offset);
         if count_up_to_start == 0 {
-            return Changed::No;
+            return false;
         }
         let old_first = self.entries[0];
         self.entries.drain(..count_up_to_start - 1);
         self.entries[0].start_offset = start_offset;
-        Changed::from(count_up_to_start > 1 || self.entries[0] != old_first)
+        count_up_to_start > 1 || self.entries[0] != old_first
     }
 
-    pub fn clear(&mut self) -> Changed {
-        if self.entries.is_empty() {
-            return Changed::No;
-        }
-        self.entries.clear();
-        Changed::Yes
+    pub fn clear(&mut self) -> bool {
+        !std::mem::take(&mut self.entries).is_empty()
     }
 
     /// The largest known epoch that is not above `epoch`, with its exclusive end offset. `None` if `epoch` is above
     /// all known epochs. If `epoch` is below all known epochs, it ends where the first known epoch begins.
-    pub fn end_offset_for(&self, epoch: i32, log_end_offset: i64) -> Option<EpochEnd> {
+    pub fn end_offset_for(&self, epoch: i32, log_end_offset: i64) -> Option<OffsetAndEpoch> {
         if self.latest()?.epoch == epoch {
-            return Some(EpochEnd {
-                epoch,
-                end_offset: log_end_offset,
-            });
+            return Some(OffsetAndEpoch::new(log_end_offset, epoch));
         }
         let next_index = self.entries.partition_point(|entry| entry.epoch <= epoch);
         let end_offset = self.entries.get(next_index)?.start_offset;
         let floor_epoch = next_index
             .checked_sub(1)
             .map_or(epoch, |at| self.entries[at].epoch);
-        Some(EpochEnd {
-            epoch: floor_epoch,
-            end_offset,
-        })
+        Some(OffsetAndEpoch::new(end_offset, floor_epoch))
     }
 
     /// The epoch of the record at `offset`; `None` if `offset` is before the first known epoch.
@@ -173,13 +152,6 @@ impl LeaderEpochs {
             .partition_point(|entry| entry.start_offset <= offset);
         next_index.checked_sub(1).map(|at| self.entries[at].epoch)
     }
-}
-
-/// An epoch, and the offset after its last record.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct EpochEnd {
-    pub epoch: i32,
-    pub end_offset: i64,
 }
 
 #[cfg(test)]
@@ -232,17 +204,17 @@ mod tests {
     #[test]
     fn a_conflicting_entry_is_removed() {
         let mut epochs = LeaderEpochs::from_entries([entry(1, 0), entry(2, 10), entry(4, 20)]);
-        assert_eq!(epochs.assign(4, 25), Changed::No);
-        assert_eq!(epochs.assign(5, 20), Changed::Yes);
+        assert!(!epochs.assign(4, 25));
+        assert!(epochs.assign(5, 20));
         assert_eq!(epochs.entries(), [entry(1, 0), entry(2, 10), entry(5, 20)]);
-        assert_eq!(epochs.assign(2, 8), Changed::Yes);
+        assert!(epochs.assign(2, 8));
         assert_eq!(epochs.entries(), [entry(1, 0), entry(2, 8)]);
     }
 
     #[test]
     fn epoch_end_offsets_are_found() {
         let epochs = LeaderEpochs::from_entries([entry(2, 5), entry(4, 10), entry(7, 20)]);
-        let end = |epoch, end_offset| Some(EpochEnd { epoch, end_offset });
+        let end = |epoch, end_offset| Some(OffsetAndEpoch::new(end_offset, epoch));
         assert_eq!(epochs.end_offset_for(1, 30), end(1, 5));
         assert_eq!(epochs.end_offset_for(2, 30), end(2, 10));
         assert_eq!(epochs.end_offset_for(5, 30), end(4, 20));
@@ -257,15 +229,15 @@ mod tests {
     #[test]
     fn truncation_works_from_both_ends() {
         let mut epochs = LeaderEpochs::from_entries([entry(2, 5), entry(4, 10), entry(7, 20)]);
-        assert_eq!(epochs.truncate_from_start(4), Changed::No);
-        assert_eq!(epochs.truncate_from_start(12), Changed::Yes);
+        assert!(!epochs.truncate_from_start(4));
+        assert!(epochs.truncate_from_start(12));
         assert_eq!(epochs.entries(), [entry(4, 12), entry(7, 20)]);
-        assert_eq!(epochs.truncate_from_start(12), Changed::No);
-        assert_eq!(epochs.truncate_from_end(21), Changed::No);
-        assert_eq!(epochs.truncate_from_end(20), Changed::Yes);
+        assert!(!epochs.truncate_from_start(12));
+        assert!(!epochs.truncate_from_end(21));
+        assert!(epochs.truncate_from_end(20));
         assert_eq!(epochs.entries(), [entry(4, 12)]);
-        assert_eq!(epochs.clear(), Changed::Yes);
-        assert_eq!(epochs.clear(), Changed::No);
+        assert!(epochs.clear());
+        assert!(!epochs.clear());
     }
 
     proptest! {
@@ -278,8 +250,8 @@ mod tests {
             for (epoch_bump, append_count, truncate_count) in steps {
                 epoch += epoch_bump;
                 log.truncate(log.len() - truncate_count.min(log.len()));
-                let _ = epochs.truncate_from_end(log.len() as i64);
-                let _ = epochs.assign(epoch, log.len() as i64);
+                epochs.truncate_from_end(log.len() as i64);
+                epochs.assign(epoch, log.len() as i64);
                 log.resize(log.len() + append_count, epoch);
             }
             for (offset, epoch) in log.iter().enumerate() {
@@ -288,7 +260,7 @@ mod tests {
             for requested in 0..=epoch {
                 let end = log.iter().position(|epoch| *epoch > requested).unwrap_or(log.len());
                 let last = log[..end].last().copied().unwrap_or(requested);
-                let expected = Some(EpochEnd { epoch: last, end_offset: end as i64 });
+                let expected = Some(OffsetAndEpoch::new(end as i64, last));
                 prop_assert_eq!(epochs.end_offset_for(requested, log.len() as i64), expected);
             }
         }

@@ -1,5 +1,7 @@
 use std::collections::BTreeMap;
 
+use crate::RaftFault;
+
 /// The history of a value that control records set, keyed by the offset at which each value takes effect.
 ///
 /// Source: `4.4:raft/…/internals/TreeMapLogHistory.java`.
@@ -12,23 +14,15 @@ impl<T> Default for LogHistory<T> {
     }
 }
 
-/// An entry was added at an offset that is not above the last offset.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct OutOfOrderError {
-    pub(crate) offset: i64,
-    pub(crate) last_offset: i64,
-}
-
 impl<T> LogHistory<T> {
     /// Adds the value that applies from `offset` on: the offset of its record or, for a value from a snapshot, the last offset in
     /// that snapshot (−1 for the bootstrap snapshot). It must be above all earlier offsets.
-    pub(crate) fn add_at(&mut self, offset: i64, value: T) -> Result<(), OutOfOrderError> {
+    pub(crate) fn add_at(&mut self, offset: i64, value: T) -> Result<(), RaftFault> {
         let last_offset = self.0.last_key_value().map_or(-2, |(offset, _)| *offset);
         if offset <= last_offset {
-            return Err(OutOfOrderError {
-                offset,
-                last_offset,
-            });
+            return Err(RaftFault::illegal(format!(
+                "a control record at offset {offset} after one at offset {last_offset}"
+            )));
         }
         self.0.insert(offset, value);
         Ok(())

@@ -4,8 +4,8 @@ use raft_log::log::MetadataLog;
 use records::build::Schemas;
 use records::control::{ControlRecord, VotersRecord};
 use records::{NodeId, ReplicaKey};
-use releases::Safeguard;
 use releases::raft::{VoterRecords, VotersAfterTruncation};
+use releases::{Rules, Safeguard};
 
 use crate::history::LogHistory;
 use crate::{
@@ -48,24 +48,15 @@ fn may_be_from_custom_build(batch: &Batch) -> bool {
 }
 
 impl PartitionState {
-    pub(crate) fn new(static_voters: VoterSet, allows_any_voter_change: Safeguard) -> Self {
+    pub(crate) fn new(static_voters: VoterSet, rules: &Rules) -> Self {
         PartitionState {
             static_voters,
             voters: LogHistory::default(),
             kraft_versions: LogHistory::default(),
             next_offset: STARTING_NEXT_OFFSET,
-            allows_any_voter_change,
-            voter_records: VoterRecords::Followed,
-            schemas: Schemas::Published,
-        }
-    }
-
-    #[must_use]
-    pub(crate) fn with_record_support(self, voter_records: VoterRecords, schemas: Schemas) -> Self {
-        PartitionState {
-            voter_records,
-            schemas,
-            ..self
+            allows_any_voter_change: rules.safeguards.any_voters_record,
+            voter_records: rules.raft.voter_records,
+            schemas: Schemas::for_features(rules.features),
         }
     }
 
@@ -178,7 +169,7 @@ impl PartitionState {
         }
         for (delta, record) in (0..).zip(batch.shared_control_records()?.iter()) {
             let offset = snapshot_last_offset.unwrap_or(batch.base_offset() + delta);
-            let result = match record {
+            match record {
                 ControlRecord::KRaftVoters(_) | ControlRecord::KRaftVersion(_)
                     if self.voter_records == VoterRecords::Unsupported =>
                 {
@@ -189,7 +180,7 @@ impl PartitionState {
                 ControlRecord::KRaftVoters(voters) => {
                     let voters = voter_set_from_record(voters);
                     self.check_overlap(&voters)?;
-                    self.voters.add_at(offset, voters)
+                    self.voters.add_at(offset, voters)?;
                 }
                 ControlRecord::KRaftVersion(record) => {
                     if !(0..=NEWEST_KRAFT_VERSION).contains(&record.kraft_version) {
@@ -198,16 +189,10 @@ impl PartitionState {
                             record.kraft_version
                         )));
                     }
-                    self.kraft_versions.add_at(offset, record.kraft_version)
+                    self.kraft_versions.add_at(offset, record.kraft_version)?;
                 }
-                _ => Ok(()),
-            };
-            result.map_err(|error| {
-                RaftFault::illegal(format!(
-                    "a control record at offset {} after one at offset {}",
-                    error.offset, error.last_offset
-                ))
-            })?;
+                _ => {}
+            }
         }
         Ok(())
     }
@@ -310,6 +295,7 @@ mod tests {
     use raft_log::log::LogConfig;
     use records::Uuid;
     use records::metadata::{NoOpRecord, VersionedRecord};
+    use releases::Release;
 
     use super::*;
     use crate::control_batch;
@@ -336,7 +322,7 @@ mod tests {
             let mut disk = MemDisk::new();
             let log = MetadataLog::open(&mut disk, "/metadata", LogConfig::default(), 0);
             let mut log = log.expect("an empty disk holds an empty log");
-            let mut state = PartitionState::new(voters(0b111), Safeguard::Present);
+            let mut state = PartitionState::new(voters(0b111), &Release::V4_4_0.rules());
             let read = state.update_state(&mut log, &mut disk);
             read.expect("an empty log can be read");
             Fixture {
@@ -388,7 +374,7 @@ mod tests {
         disk.create(name).expect("there is no such file");
         let result = MetadataLog::open(&mut disk, "/metadata", LogConfig::default(), 0);
         let mut log = result.expect("both segments can be read");
-        let mut state = PartitionState::new(voters(0b111), Safeguard::Present);
+        let mut state = PartitionState::new(voters(0b111), &Release::V4_4_0.rules());
         let read = state.update_state(&mut log, &mut disk);
         let (next_offset, end_offset) = (3, 100);
         assert_eq!(

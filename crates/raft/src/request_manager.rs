@@ -23,14 +23,13 @@ struct Connection {
     node_id: i32,
     id_hash: i32,
     state: State,
-    last_send_ms: i64,
-    last_fail_ms: i64,
-    in_flight_correlation_id: Option<i32>,
+    /// When the request times out, or the backoff ends.
+    deadline_ms: i64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
-    AwaitingResponse,
+    AwaitingResponse { correlation_id: i32 },
     BackingOff,
 }
 
@@ -41,16 +40,12 @@ pub(crate) struct SendResult {
 }
 
 impl Connection {
-    fn is_backoff_complete(&self, now_ms: i64, backoff_ms: i64) -> bool {
-        self.state == State::BackingOff && now_ms >= self.last_fail_ms + backoff_ms
+    fn is_expired(&self, now_ms: i64) -> bool {
+        now_ms >= self.deadline_ms
     }
 
-    fn has_timed_out(&self, now_ms: i64, timeout_ms: i64) -> bool {
-        self.state == State::AwaitingResponse && now_ms >= self.last_send_ms + timeout_ms
-    }
-
-    fn is_in_flight(&self, now_ms: i64, timeout_ms: i64) -> bool {
-        self.state == State::AwaitingResponse && !self.has_timed_out(now_ms, timeout_ms)
+    fn is_in_flight(&self, now_ms: i64) -> bool {
+        self.state != State::BackingOff && !self.is_expired(now_ms)
     }
 }
 
@@ -83,20 +78,19 @@ impl RequestManager {
 
     /// Removes the connections whose timeout or backoff has expired, up to the first connection with a request in flight.
     fn remove_expired(&mut self, now_ms: i64) {
-        let (backoff, timeout) = (self.retry_backoff_ms, self.request_timeout_ms);
         let mut keep_rest = false;
-        self.connections.retain(|c| {
-            keep_rest |= c.is_in_flight(now_ms, timeout);
-            keep_rest
-                || !(c.has_timed_out(now_ms, timeout) || c.is_backoff_complete(now_ms, backoff))
+        self.connections.retain(|connection| {
+            keep_rest |= connection.is_in_flight(now_ms);
+            keep_rest || !connection.is_expired(now_ms)
         });
     }
 
     /// Whether a request is in flight. As in Kafka, this query also removes expired connections.
     pub(crate) fn has_any_inflight_request(&mut self, now_ms: i64) -> bool {
         self.remove_expired(now_ms);
-        let is_in_flight = |c: &Connection| c.is_in_flight(now_ms, self.request_timeout_ms);
-        self.connections.iter().any(is_in_flight)
+        self.connections
+            .iter()
+            .any(|connection| connection.is_in_flight(now_ms))
     }
 
     /// A bootstrap server that is ready for a request. The search begins at a random server. `None` while any request
@@ -120,14 +114,14 @@ impl RequestManager {
 
     /// The time until a bootstrap server is ready for a request, in ms.
     pub(crate) fn backoff_before_available_bootstrap_server(&mut self, now_ms: i64) -> i64 {
-        let (backoff, timeout) = (self.retry_backoff_ms, self.request_timeout_ms);
-        let mut min_backoff_ms = backoff;
+        let mut min_backoff_ms = self.retry_backoff_ms;
         self.remove_expired(now_ms);
         for connection in &self.connections {
-            if connection.is_in_flight(now_ms, timeout) {
-                return connection.last_send_ms + timeout - now_ms;
+            let remaining_ms = connection.deadline_ms - now_ms;
+            if connection.is_in_flight(now_ms) {
+                return remaining_ms;
             }
-            min_backoff_ms = min_backoff_ms.min(connection.last_fail_ms + backoff - now_ms);
+            min_backoff_ms = min_backoff_ms.min(remaining_ms);
         }
         let ids: Vec<i32> = self.bootstrap_servers.iter().map(|node| node.id).collect();
         if ids.into_iter().any(|id| self.is_ready(id, now_ms)) {
@@ -167,18 +161,16 @@ impl RequestManager {
     }
 
     pub(crate) fn has_request_timed_out(&self, node: NodeId, now_ms: i64) -> bool {
-        self.connection(node.0)
-            .is_some_and(|c| c.has_timed_out(now_ms, self.request_timeout_ms))
+        self.connection(node.0).is_some_and(|connection| {
+            connection.state != State::BackingOff && connection.is_expired(now_ms)
+        })
     }
 
     /// Whether a request can be sent to this node now. A connection whose backoff or request timeout has expired is removed.
     pub(crate) fn is_ready(&mut self, node_id: i32, now_ms: i64) -> bool {
-        let (backoff, timeout) = (self.retry_backoff_ms, self.request_timeout_ms);
-        let Some(connection) = self.connection(node_id) else {
-            return true;
-        };
-        let ready = connection.is_backoff_complete(now_ms, backoff)
-            || connection.has_timed_out(now_ms, timeout);
+        let ready = self
+            .connection(node_id)
+            .is_none_or(|connection| connection.is_expired(now_ms));
         if ready {
             self.reset(node_id);
         }
@@ -186,32 +178,29 @@ impl RequestManager {
     }
 
     pub(crate) fn is_backing_off(&self, node_id: i32, now_ms: i64) -> bool {
-        self.connection(node_id).is_some_and(|c| {
-            c.state == State::BackingOff && !c.is_backoff_complete(now_ms, self.retry_backoff_ms)
-        })
+        self.remaining_backoff_ms(node_id, now_ms) > 0
     }
 
     pub(crate) fn remaining_request_time_ms(&self, node_id: i32, now_ms: i64) -> i64 {
         match self.connection(node_id) {
-            Some(c) if c.is_in_flight(now_ms, self.request_timeout_ms) => {
-                c.last_send_ms + self.request_timeout_ms - now_ms
-            }
+            Some(connection) if connection.is_in_flight(now_ms) => connection.deadline_ms - now_ms,
             _ => 0,
         }
     }
 
     pub(crate) fn remaining_backoff_ms(&self, node_id: i32, now_ms: i64) -> i64 {
         match self.connection(node_id) {
-            Some(c) if self.is_backing_off(node_id, now_ms) => {
-                c.last_fail_ms + self.retry_backoff_ms - now_ms
+            Some(connection) if connection.state == State::BackingOff => {
+                (connection.deadline_ms - now_ms).max(0)
             }
             _ => 0,
         }
     }
 
     pub(crate) fn is_response_expected(&self, node_id: i32, correlation_id: i32) -> bool {
-        self.connection(node_id)
-            .is_some_and(|c| c.in_flight_correlation_id == Some(correlation_id))
+        self.connection(node_id).is_some_and(|connection| {
+            connection.state == State::AwaitingResponse { correlation_id }
+        })
     }
 
     pub(crate) fn on_response(
@@ -227,10 +216,10 @@ impl RequestManager {
         match outcome {
             ResponseOutcome::Handled => self.reset(node_id),
             ResponseOutcome::Failed => {
+                let deadline_ms = now_ms + self.retry_backoff_ms;
                 if let Some(connection) = self.connection_mut(node_id) {
-                    connection.last_fail_ms = now_ms;
+                    connection.deadline_ms = deadline_ms;
                     connection.state = State::BackingOff;
-                    connection.in_flight_correlation_id = None;
                 }
             }
         }
@@ -240,10 +229,8 @@ impl RequestManager {
         let connection = Connection {
             node_id,
             id_hash: hash_string(&node_id.to_string()),
-            state: State::AwaitingResponse,
-            last_send_ms: now_ms,
-            last_fail_ms: 0,
-            in_flight_correlation_id: Some(correlation_id),
+            state: State::AwaitingResponse { correlation_id },
+            deadline_ms: now_ms + self.request_timeout_ms,
         };
         if let Some(existing) = self.connection_mut(node_id) {
             *existing = connection;

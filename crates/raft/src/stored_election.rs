@@ -13,33 +13,34 @@ use releases::raft::{OwnVoteAtStart, StoredElection, VoteMemory};
 use crate::RaftFault;
 use crate::partition_state::is_reconfig_supported;
 use crate::replica::{Cx, Replica};
-use crate::role::{ElectionState, EpochState, State};
+use crate::role::{EpochState, State};
+use crate::voter_set::matches_key;
 
 impl Replica {
     /// The role that follows from the stored election state and the end of the log.
     pub(crate) fn initial_state(
         &mut self,
         cx: &mut Cx<'_>,
-        stored: &ElectionState,
+        stored: &QuorumStateFile,
         log_end: OffsetAndEpoch,
     ) -> Result<State, RaftFault> {
         let local = self.shared.local_key();
         let voters = self.shared.voters().clone();
-        let voted_for_self = stored.voted_key.is_some_and(|key| {
-            key.id == local.id
-                && (key.directory_id.is_none() || key.directory_id == local.directory_id)
-        });
+        let voted_for_self = stored
+            .voted_key()
+            .is_some_and(|key| matches_key(key, local));
         let may_be_candidate = match self.shared.rules.raft.own_vote_at_start {
             OwnVoteAtStart::VoterIsCandidate => self.shared.is_voter(),
             OwnVoteAtStart::AlwaysCandidate => true,
         };
-        Ok(if stored.epoch < log_end.epoch {
+        Ok(if stored.leader_epoch < log_end.epoch {
             self.unattached_state(cx, log_end.epoch, None, None, None)
-        } else if stored.leader == Some(local.id) {
-            self.resigned_state(cx, stored.epoch, Vec::new())
+        } else if stored.leader_id == Some(local.id) {
+            self.resigned_state(cx, stored.leader_epoch, Vec::new())
         } else if voted_for_self && may_be_candidate {
-            State::Candidate(self.candidate_state(cx, stored.epoch, None, 1)?)
-        } else if let (Some(leader), None) = (stored.leader, self.vote_overriding_leader(stored)) {
+            State::Candidate(self.candidate_state(cx, stored.leader_epoch, None, 1)?)
+        } else if let (Some(leader), None) = (stored.leader_id, self.vote_overriding_leader(stored))
+        {
             let endpoints = voters.listeners(leader);
             // No endpoints means that the stored leader is not a voter. Only releases with the `Readable` rule tolerate that.
             if endpoints.is_empty()
@@ -49,21 +50,21 @@ impl Replica {
                     "quorum-state names the leader {leader}, which is none of the voters {voters}"
                 )));
             }
-            let voted_key = self.retained_vote(stored.voted_key);
+            let voted_key = self.retained_vote(stored.voted_key());
             if endpoints.is_empty() {
-                self.unattached_state(cx, stored.epoch, Some(leader), voted_key, None)
+                self.unattached_state(cx, stored.leader_epoch, Some(leader), voted_key, None)
             } else {
-                self.follower_state(cx, stored.epoch, leader, endpoints, voted_key, None)
+                self.follower_state(cx, stored.leader_epoch, leader, endpoints, voted_key, None)
             }
         } else {
-            self.unattached_state(cx, stored.epoch, None, stored.voted_key, None)
+            self.unattached_state(cx, stored.leader_epoch, None, stored.voted_key(), None)
         })
     }
 
     /// The stored vote, in releases that never store both a vote and a leader and so give the vote priority; otherwise `None`.
-    fn vote_overriding_leader(&self, stored: &ElectionState) -> Option<ReplicaKey> {
+    fn vote_overriding_leader(&self, stored: &QuorumStateFile) -> Option<ReplicaKey> {
         match self.shared.rules.raft.vote_memory {
-            VoteMemory::ForgottenWithLeader => stored.voted_key,
+            VoteMemory::ForgottenWithLeader => stored.voted_key(),
             VoteMemory::KeptForEpoch => None,
         }
     }
@@ -166,7 +167,7 @@ impl Replica {
     }
 
     /// The stored election state. If there is none, it is epoch 0 without leader and vote.
-    pub(crate) fn read_election(&self, cx: &mut Cx<'_>) -> Result<ElectionState, RaftFault> {
+    pub(crate) fn read_election(&self, cx: &mut Cx<'_>) -> Result<QuorumStateFile, RaftFault> {
         let path = self.quorum_state_path();
         let file = match self.shared.rules.raft.stored_election {
             StoredElection::SameVoters => self.read_and_check_voters(cx, &path)?,
@@ -175,13 +176,6 @@ impl Replica {
             }
         };
         let file = file.filter(|_| !mutant!(self.shared.rules, ElectionForgotten));
-        Ok(match file {
-            None => ElectionState::default(),
-            Some(file) => ElectionState {
-                epoch: file.leader_epoch,
-                leader: file.leader_id,
-                voted_key: file.voted_key(),
-            },
-        })
+        Ok(file.unwrap_or(QuorumStateFile::v1(0, None, None)))
     }
 }

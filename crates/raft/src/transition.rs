@@ -11,8 +11,8 @@ use crate::election::EpochElection;
 use crate::partition_state::is_reconfig_supported;
 use crate::replica::{Cx, Replica};
 use crate::role::{
-    Candidate, ElectionWin, Follower, KRaftVersionUpgrade, Leader, LeaderRules, LeaderStart,
-    Prospective, Resigned, Role, State, Unattached,
+    Candidate, ElectionWin, Follower, KRaftVersionUpgrade, Leader, LeaderStart, Prospective,
+    Resigned, Role, State, Unattached,
 };
 use crate::timer::Timer;
 use crate::{Endpoints, RaftFault};
@@ -342,7 +342,7 @@ impl Replica {
             kraft_version,
             granting_voters: election_win.granting_voters,
             fetch_timeout_ms: i64::from(self.shared.config.fetch_timeout_ms),
-            rules: LeaderRules::new(&self.shared.rules),
+            rules: self.shared.rules.clone(),
         };
         Ok(Leader::new(start, accumulator, upgrade, cx.now_ms))
     }

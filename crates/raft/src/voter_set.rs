@@ -37,10 +37,13 @@ impl VoterNode {
 
     /// Whether a replica is this voter. A voter without a directory id matches every directory of its node.
     pub fn is_voter(&self, key: ReplicaKey) -> bool {
-        self.voter_key.id == key.id
-            && (self.voter_key.directory_id.is_none()
-                || self.voter_key.directory_id == key.directory_id)
+        matches_key(self.voter_key, key)
     }
+}
+
+/// Whether `known` stands for the replica `key`. Without a directory id, it stands for every replica of its node.
+pub(crate) fn matches_key(known: ReplicaKey, key: ReplicaKey) -> bool {
+    known.id == key.id && (known.directory_id.is_none() || known.directory_id == key.directory_id)
 }
 
 /// A set of voters. A clone is cheap, because it shares the data.

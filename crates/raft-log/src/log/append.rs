@@ -7,7 +7,6 @@ use disk::{Disk, DiskError, Operation};
 use super::segment::segment_file_name;
 use super::{LogAppendError, MetadataLog, Segment, Step, producer_snapshot};
 use crate::batch::Batch;
-use crate::leader_epochs::Changed;
 
 impl MetadataLog {
     /// Appends the leader's own batches. They must have `epoch`, and must begin at the log end offset.
@@ -76,19 +75,18 @@ impl MetadataLog {
             return Err(LogAppendError::Empty);
         };
         self.check_online(Operation::Append)?;
-        let mut epochs_changed = Changed::No;
+        let mut epochs_changed = false;
         // `note_epochs` is the update of the leader epoch cache. It is omitted only to inject a bug.
         let batches_to_cache = match self.config.steps.note_epochs {
             Step::Done => batches,
             Step::Omitted => &[],
         };
         for batch in batches_to_cache {
-            let changed = self.assign_epoch(batch.leader_epoch(), batch.base_offset())?;
-            if changed == Changed::Yes {
-                epochs_changed = Changed::Yes;
-            }
+            epochs_changed |= self.assign_epoch(batch.leader_epoch(), batch.base_offset())?;
         }
-        self.write_epochs(disk, epochs_changed)?;
+        if epochs_changed {
+            self.write_epochs(disk)?;
+        }
         let size: u64 = batches.iter().map(|batch| batch.size() as u64).sum();
         let segment_bytes = self.config.segment_bytes;
         if size > segment_bytes {
@@ -140,11 +138,13 @@ impl MetadataLog {
         disk: &mut dyn Disk,
         epoch: i32,
     ) -> Result<(), LogAppendError> {
-        let changed = self.assign_epoch(epoch, self.end_offset)?;
-        Ok(self.write_epochs(disk, changed)?)
+        if self.assign_epoch(epoch, self.end_offset)? {
+            self.write_epochs(disk)?;
+        }
+        Ok(())
     }
 
-    fn assign_epoch(&mut self, epoch: i32, start_offset: i64) -> Result<Changed, LogAppendError> {
+    fn assign_epoch(&mut self, epoch: i32, start_offset: i64) -> Result<bool, LogAppendError> {
         if epoch < 0 || start_offset < 0 {
             return Err(LogAppendError::InvalidEpochEntry {
                 epoch,

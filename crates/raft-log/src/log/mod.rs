@@ -35,18 +35,16 @@ use disk::{Disk, DiskError, path};
 pub use error::{
     LogAppendError, NoLastEpoch, OffsetOutOfRange, OpenError, SnapshotError, TruncateError,
 };
-pub use read::{LogPosition, ValidOffsetAndEpoch, Validity};
+pub use read::{LogPosition, Validity};
 use records::OffsetAndEpoch;
 pub use recovery::RecoveryStep;
 pub use segment::{
     Segment, check_offsets, is_segment_file, offset_in_name, segment_file_name, try_advance_offset,
 };
-pub use snapshots::IsNeeded;
-pub use truncate::Truncated;
 
 pub use crate::file::Step;
 use crate::file::{TempFileCleanup, replace_with_optional_sync};
-use crate::leader_epochs::{self, Changed, LeaderEpochs};
+use crate::leader_epochs::{self, LeaderEpochs};
 pub use crate::safety_steps::SafetySteps;
 
 /// Name of the partition's directory in the metadata log directory.
@@ -164,10 +162,7 @@ impl MetadataLog {
         self.high_watermark = self.high_watermark.min(end_offset);
     }
 
-    fn write_epochs(&self, disk: &mut dyn Disk, changed: Changed) -> Result<(), DiskError> {
-        if changed == Changed::No {
-            return Ok(());
-        }
+    fn write_epochs(&self, disk: &mut dyn Disk) -> Result<(), DiskError> {
         let content = leader_epochs::to_bytes(self.epochs.entries());
         let file = self.path(leader_epochs::FILE_NAME);
         let sync = self.config.steps.sync_epochs;

@@ -15,7 +15,7 @@ use super::{LogConfig, MetadataLog, OpenError, RecoveryStep, Segment, Step, prod
 use crate::batch::{MAGIC_AT, read_batches, read_segment};
 use crate::checkpoint::{SnapshotState, parse_name};
 use crate::file::{TempFileCleanup, replace};
-use crate::leader_epochs::{self, Changed, LeaderEpochs};
+use crate::leader_epochs::{self, LeaderEpochs};
 use crate::partition_metadata::{self, PartitionMetadata};
 use crate::{Corrupt, Damage};
 
@@ -55,8 +55,7 @@ impl MetadataLog {
         log.reconcile_producer_snapshots(disk)?;
         log.check_topic_id(disk)?;
         log.load_snapshots(disk)?;
-        if let Some(id) = log.snapshot_ahead_of_log() {
-            log.truncate_fully_to_snapshot(disk, id, now_ms)?;
+        if let Some(id) = log.truncate_fully_to_latest_snapshot(disk, now_ms)? {
             log.recovery.push(RecoveryStep::RestartedAtSnapshot { id });
         }
         Ok(log)
@@ -182,7 +181,7 @@ impl MetadataLog {
             let epoch = batch.leader_epoch();
             let latest_epoch = self.epochs.latest().map(|entry| entry.epoch);
             if epoch >= 0 && Some(epoch) > latest_epoch {
-                let _ = self.epochs.assign(epoch, batch.base_offset());
+                self.epochs.assign(epoch, batch.base_offset());
             }
         }
     }
@@ -202,11 +201,13 @@ impl MetadataLog {
         if self.config.steps.complete_epochs == Step::Done {
             self.rebuild_missing_epochs();
         }
-        let _ = self.epochs.truncate_from_end(self.end_offset);
+        self.epochs.truncate_from_end(self.end_offset);
         let path = self.path(leader_epochs::FILE_NAME);
         let stored = LeaderEpochs::from_entries(leader_epochs::parse(&path, &disk.read(&path)?)?);
-        let changed = Changed::from(stored != self.epochs);
-        Ok(self.write_epochs(disk, changed)?)
+        if stored != self.epochs {
+            self.write_epochs(disk)?;
+        }
+        Ok(())
     }
 
     fn reconcile_producer_snapshots(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {

@@ -8,23 +8,15 @@ use super::segment::segment_file_name;
 use super::{MetadataLog, NoLastEpoch, OffsetOutOfRange, Step};
 use crate::batch::Batch;
 
-/// The result of comparing a position in another replica's log with this log.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ValidOffsetAndEpoch {
-    pub validity: Validity,
-    /// Depending on `validity`: the validated position, the point of divergence, or the id of the checkpoint (snapshot) to fetch.
-    pub offset_and_epoch: OffsetAndEpoch,
-}
-
 /// The outcome of validating a replica's fetch offset and last fetched epoch against this log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Validity {
     /// Both logs are equal up to this position.
     Valid,
-    /// The logs diverge before this position.
-    Diverging,
-    /// The position is before the log start, so the replica must fetch a snapshot.
-    Snapshot,
+    /// The logs diverge before this position. The value is the point of divergence.
+    Diverging(OffsetAndEpoch),
+    /// The position is before the log start, so the replica must fetch the snapshot with this id.
+    Snapshot(OffsetAndEpoch),
 }
 
 /// The position of an offset in the files: Kafka's `SegmentPosition`.
@@ -188,8 +180,8 @@ impl MetadataLog {
             return self.end();
         };
         Ok(match self.earliest_snapshot_id() {
-            Some(id) if end.end_offset == id.offset && end.epoch == epoch => id,
-            _ => OffsetAndEpoch::new(end.end_offset, end.epoch),
+            Some(id) if end.offset == id.offset && end.epoch == epoch => id,
+            _ => end,
         })
     }
 
@@ -199,15 +191,9 @@ impl MetadataLog {
         &self,
         offset: i64,
         epoch: i32,
-    ) -> Result<ValidOffsetAndEpoch, NoLastEpoch> {
-        let result = |validity, offset_and_epoch| {
-            Ok(ValidOffsetAndEpoch {
-                validity,
-                offset_and_epoch,
-            })
-        };
+    ) -> Result<Validity, NoLastEpoch> {
         if self.start_offset == 0 && offset == 0 {
-            return result(Validity::Valid, OffsetAndEpoch::new(0, 0));
+            return Ok(Validity::Valid);
         }
         if let (Some(earliest), Some(latest)) =
             (self.earliest_snapshot_id(), self.latest_snapshot_id())
@@ -216,7 +202,7 @@ impl MetadataLog {
                 || (offset == self.start_offset && epoch != earliest.epoch)
                 || epoch < earliest.epoch;
             if is_before_start {
-                return result(Validity::Snapshot, latest);
+                return Ok(Validity::Snapshot(latest));
             }
         }
         let end = self.end_offset_for_epoch(epoch)?;
@@ -225,8 +211,8 @@ impl MetadataLog {
         let reports_divergence =
             self.config.steps.find_divergence == Step::Done || offset > self.end_offset;
         if diverges && reports_divergence {
-            return result(Validity::Diverging, end);
+            return Ok(Validity::Diverging(end));
         }
-        result(Validity::Valid, OffsetAndEpoch { offset, epoch })
+        Ok(Validity::Valid)
     }
 }

@@ -10,14 +10,6 @@ use crate::{Corrupt, ReadError};
 /// The default of a topic's `retention.ms`.
 const TOPIC_RETENTION_MS: i64 = 7 * 24 * 60 * 60 * 1000;
 
-/// Whether a proposed checkpoint should be written.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum IsNeeded {
-    Yes,
-    /// The checkpoint would end before the start of the log.
-    No,
-}
-
 impl MetadataLog {
     /// Ids of the checkpoints, in ascending order.
     pub fn snapshot_ids(&self) -> impl DoubleEndedIterator<Item = OffsetAndEpoch> {
@@ -32,23 +24,21 @@ impl MetadataLog {
         self.snapshots.first().copied()
     }
 
-    /// Checks that a new checkpoint covers only committed records. Returns `No` if it would end before the log start.
-    pub fn check_new_snapshot(&self, id: OffsetAndEpoch) -> Result<IsNeeded, SnapshotError> {
+    /// Checks that a new checkpoint covers only committed records. Returns `false` if it would end before the log start.
+    pub fn check_new_snapshot(&self, id: OffsetAndEpoch) -> Result<bool, SnapshotError> {
         if id.offset < self.start_offset {
-            return Ok(IsNeeded::No);
+            return Ok(false);
         }
         if id.offset > self.high_watermark {
             let high_watermark = self.high_watermark;
             return Err(SnapshotError::BeyondHighWatermark { id, high_watermark });
         }
-        let validation = self.validate_offset_and_epoch(id.offset, id.epoch)?;
-        if validation.validity != Validity::Valid {
-            return Err(SnapshotError::NotInLog {
-                id,
-                end: validation.offset_and_epoch,
-            });
+        match self.validate_offset_and_epoch(id.offset, id.epoch)? {
+            Validity::Valid => Ok(true),
+            Validity::Diverging(end) | Validity::Snapshot(end) => {
+                Err(SnapshotError::NotInLog { id, end })
+            }
         }
-        Ok(IsNeeded::Yes)
     }
 
     /// Begins a checkpoint without validating `id`. Returns `None` if the checkpoint
@@ -198,8 +188,9 @@ impl MetadataLog {
     ) -> Result<usize, DiskError> {
         self.start_offset = self.start_offset.max(offset);
         self.high_watermark = self.high_watermark.max(self.start_offset);
-        let changed = self.epochs.truncate_from_start(self.start_offset);
-        self.write_epochs(disk, changed)?;
+        if self.epochs.truncate_from_start(self.start_offset) {
+            self.write_epochs(disk)?;
+        }
         let mut deleted_count = 0;
         let delete_before = match self.config.steps.keep_first_segment {
             Step::Done => self.start_offset,

@@ -8,15 +8,6 @@ use records::OffsetAndEpoch;
 use super::segment::segment_file_name;
 use super::{MetadataLog, Segment, TruncateError};
 
-/// Whether the log was truncated.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Truncated {
-    /// The log was discarded, and restarts at this checkpoint (snapshot).
-    AtSnapshot(OffsetAndEpoch),
-    /// The log is unchanged, because no checkpoint is ahead of it.
-    No,
-}
-
 impl MetadataLog {
     /// Removes the records from `offset` on. A batch that contains `offset` is removed completely.
     pub fn truncate_to(
@@ -34,8 +25,10 @@ impl MetadataLog {
         }
         if offset >= self.end_offset {
             // If a leader lost its leadership before it appended anything, its epoch has an entry but no records.
-            let changed = self.epochs.truncate_from_end(self.end_offset);
-            return Ok(self.write_epochs(disk, changed)?);
+            if self.epochs.truncate_from_end(self.end_offset) {
+                self.write_epochs(disk)?;
+            }
+            return Ok(());
         }
         self.check_online(Operation::Truncate)?;
         if self.segments[0].base_offset() > offset {
@@ -52,34 +45,25 @@ impl MetadataLog {
         }
         self.set_end_offset(offset);
         self.start_offset = self.start_offset.min(offset);
-        let changed = self.epochs.truncate_from_end(offset);
-        Ok(self.write_epochs(disk, changed)?)
+        if self.epochs.truncate_from_end(offset) {
+            self.write_epochs(disk)?;
+        }
+        Ok(())
     }
 
     /// If the latest checkpoint is ahead of the log, discards the log and restarts it at that checkpoint. Earlier
-    /// checkpoints are deleted.
+    /// checkpoints are deleted. Returns the id of that checkpoint, or `None` if the log is unchanged.
     pub fn truncate_fully_to_latest_snapshot(
         &mut self,
         disk: &mut dyn Disk,
         now_ms: i64,
-    ) -> Result<Truncated, DiskError> {
-        match self.snapshot_ahead_of_log() {
-            None => Ok(Truncated::No),
-            Some(id) => {
-                self.truncate_fully_to_snapshot(disk, id, now_ms)?;
-                Ok(Truncated::AtSnapshot(id))
-            }
-        }
-    }
-
-    pub(super) fn truncate_fully_to_snapshot(
-        &mut self,
-        disk: &mut dyn Disk,
-        id: OffsetAndEpoch,
-        now_ms: i64,
-    ) -> Result<(), DiskError> {
+    ) -> Result<Option<OffsetAndEpoch>, DiskError> {
+        let Some(id) = self.snapshot_ahead_of_log() else {
+            return Ok(None);
+        };
         self.truncate_fully_and_start_at(disk, id.offset, now_ms)?;
-        self.remove_snapshots_before(disk, id, now_ms)
+        self.remove_snapshots_before(disk, id, now_ms)?;
+        Ok(Some(id))
     }
 
     fn truncate_fully_and_start_at(
@@ -104,7 +88,9 @@ impl MetadataLog {
         self.segments = vec![Arc::new(Segment::new(offset, now_ms))];
         (self.start_offset, self.end_offset, self.high_watermark) = (offset, offset, offset);
         self.recovery_point = self.recovery_point.min(offset);
-        let changed = self.epochs.clear();
-        self.write_epochs(disk, changed)
+        if self.epochs.clear() {
+            self.write_epochs(disk)?;
+        }
+        Ok(())
     }
 }

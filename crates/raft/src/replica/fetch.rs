@@ -139,13 +139,12 @@ impl Leader {
             .latest_snapshot_id()
             .filter(|id| shared.is_snapshot_fetchable(*id));
         let prefers_snapshot = shared.rules.safeguards.snapshot_for_empty_log.is_present();
-        let (validity, offset_and_epoch) = match latest_snapshot {
+        let validity = match latest_snapshot {
             // An empty replica catches up faster from a snapshot.
-            Some(id) if request.fetch_offset == 0 && prefers_snapshot => (Validity::Snapshot, id),
+            Some(id) if request.fetch_offset == 0 && prefers_snapshot => Validity::Snapshot(id),
             _ => {
                 let (offset, epoch) = (request.fetch_offset, request.last_fetched_epoch);
-                let validation = shared.log.validate_offset_and_epoch(offset, epoch)?;
-                (validation.validity, validation.offset_and_epoch)
+                shared.log.validate_offset_and_epoch(offset, epoch)?
             }
         };
         let mut response = shared.empty_fetch_response(self, context, Errors::NONE);
@@ -180,11 +179,11 @@ impl Leader {
             partition.high_watermark = high_watermark;
             match validity {
                 Validity::Valid => (partition.records, partition.cut) = (records, partial_batch),
-                Validity::Diverging => {
-                    let (epoch, end_offset) = (offset_and_epoch.epoch, offset_and_epoch.offset);
+                Validity::Diverging(end) => {
+                    let (epoch, end_offset) = (end.epoch, end.offset);
                     partition.diverging_epoch = Some(DivergingEpoch { epoch, end_offset });
                 }
-                Validity::Snapshot => partition.snapshot_id = Some(offset_and_epoch),
+                Validity::Snapshot(id) => partition.snapshot_id = Some(id),
             }
         }
         Ok(response)

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use raft_log::checkpoint::RawSnapshotWriter;
-use raft_log::log::Truncated;
+
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
 use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::raft::{FetchSnapshotError, VotersAfterTruncation};
@@ -203,7 +203,7 @@ impl Follower {
         if let Some(download) = unfrozen {
             download.freeze(cx.disk)?;
         }
-        if truncated == Truncated::No {
+        if truncated.is_none() {
             return Err(RaftFault::illegal(format!(
                 "checkpoint {id} does not replace the log, which ends at {}",
                 shared.end_of_log()?

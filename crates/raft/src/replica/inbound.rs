@@ -11,6 +11,7 @@ use super::shared::{Cx, Shared};
 use crate::RaftFault;
 use crate::message::{DescribeQuorumResponse, Errors, Inbound, InboundRequest, Request, Response};
 use crate::role::{EpochState, Leader, State};
+use crate::voter_set::matches_key;
 
 impl Replica {
     pub(super) fn handle_inbound(
@@ -120,10 +121,7 @@ impl Replica {
             return true;
         }
         let key = ReplicaKey::new(NodeId(voter_id), directory_id);
-        key.id == self.shared.config.node_id
-            && key
-                .directory_id
-                .is_none_or(|directory| directory == self.shared.config.directory_id)
+        matches_key(key, self.shared.local_key())
     }
 
     /// The error for a vote or quorum epoch request from node `remote_id`; `None` if it is valid.

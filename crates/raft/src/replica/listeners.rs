@@ -110,7 +110,7 @@ impl Replica {
 impl Leader {
     /// Notifies each listener that this replica leads, once the listener has read far enough to reach this epoch.
     pub(super) fn maybe_notify_listeners(&self, shared: &mut Shared) {
-        let epoch_start = self.epoch_start_offset();
+        let epoch_start = self.start.epoch_start_offset;
         let min_offset = match shared.rules.safeguards.leads_after_epoch_start {
             _ if mutant!(shared.rules, LeaderToldEarly) => 0,
             Safeguard::Present => epoch_start + 1,

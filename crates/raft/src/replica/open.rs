@@ -4,7 +4,7 @@ use std::sync::Arc;
 use determinism::Time;
 use disk::Disk;
 use raft_log::log::{LogConfig, MetadataLog, MissingSnapshot, SafetySteps, Step};
-use records::build::Schemas;
+
 use releases::raft::SingleVoterStart;
 use releases::{Rules, Safeguard, mutant}; // `mutant!` is true if a test has injected that bug.
 
@@ -105,11 +105,7 @@ impl Replica {
             rules: Arc::new(rules.clone()),
             draws,
             log,
-            partition: PartitionState::new(static_voters, rules.safeguards.any_voters_record)
-                .with_record_support(
-                    rules.raft.voter_records,
-                    Schemas::for_features(rules.features),
-                ),
+            partition: PartitionState::new(static_voters, rules),
             requests,
             waiting_fetches: Purgatory::default(),
             uncommitted: Purgatory::default(),

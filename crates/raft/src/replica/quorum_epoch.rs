@@ -12,6 +12,7 @@ use crate::message::{
 };
 use crate::request_manager::ResponseOutcome;
 use crate::role::State;
+use crate::voter_set::matches_key;
 use crate::{Endpoints, RaftFault};
 
 impl Replica {
@@ -81,11 +82,9 @@ impl Replica {
     /// the wait doubles with each later position in `preferred`.
     fn end_epoch_backoff_ms(&self, preferred: &[ReplicaKey]) -> i64 {
         let local = self.shared.local_key();
-        let position = preferred.iter().position(|candidate| {
-            candidate.id == local.id
-                && (candidate.directory_id.is_none()
-                    || candidate.directory_id == local.directory_id)
-        });
+        let position = preferred
+            .iter()
+            .position(|candidate| matches_key(*candidate, local));
         let max_ms = self.shared.config.election_backoff_max_ms;
         let backoff_ms = match position {
             Some(0) => 0,

@@ -171,7 +171,7 @@ impl Leader {
         shared: &mut Shared,
         cx: &Cx<'_>,
     ) -> Result<(), RaftFault> {
-        let start = self.start();
+        let start = &self.start;
         let mut records = vec![control_batch::leader_change(
             self.local_id(),
             self.voter_states().iter().map(|state| state.key.id),

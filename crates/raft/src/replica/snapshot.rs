@@ -3,7 +3,7 @@
 use determinism::Time;
 use disk::{Disk, DiskError};
 use raft_log::checkpoint::{KRaftRecords, SnapshotWriter, SnapshotWriterError};
-use raft_log::log::{IsNeeded, SnapshotError};
+use raft_log::log::SnapshotError;
 use records::control::KRaftVersionRecord;
 use records::{EncodeError, OffsetAndEpoch};
 use releases::mutant; // `mutant!` is true if a test has injected that bug.
@@ -55,7 +55,7 @@ impl Replica {
         id: OffsetAndEpoch,
         last_contained_log_timestamp: i64,
     ) -> Result<Option<SnapshotWriter>, CreateSnapshotError> {
-        if self.shared.log.check_new_snapshot(id)? == IsNeeded::No {
+        if !self.shared.log.check_new_snapshot(id)? {
             return Ok(None);
         }
         match (

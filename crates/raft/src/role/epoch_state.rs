@@ -2,6 +2,7 @@ use listener::LeaderAndEpoch;
 use records::{NodeId, ReplicaKey};
 
 use crate::Endpoints;
+use crate::voter_set::matches_key;
 
 /// The state of the current epoch that every role exposes.
 ///
@@ -64,10 +65,7 @@ pub(super) fn can_grant_without_leader(
         return log == LogComparison::UpToDate;
     }
     match state.voted_key() {
-        Some(voted) => {
-            voted.id == replica.id
-                && (voted.directory_id.is_none() || voted.directory_id == replica.directory_id)
-        }
+        Some(voted) => matches_key(voted, replica),
         None => state.leader().is_none() && log == LogComparison::UpToDate,
     }
 }

@@ -1,12 +1,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use determinism::java::{HashTable, sort_as_immutable_set};
 use raft_log::log::LogPosition;
 use records::digest_text::Text as _;
 use records::{NodeId, ReplicaKey};
 use releases::raft::{CheckQuorum, CommitEpoch, LeaderOutsideVoters};
-use releases::{Mutants, Rules, Safeguard, mutant}; // `mutant!` is true if a test has injected that bug.
+use releases::{Rules, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use super::epoch_state::{EpochState, LogComparison, VoteKind};
 use super::kraft_version_upgrade::KRaftVersionUpgrade;
@@ -21,7 +22,7 @@ use crate::{Endpoints, RaftFault, VoterNode, VoterSet};
 /// Source: `4.4:raft/…/LeaderState.java`.
 #[derive(Clone, Debug)]
 pub(crate) struct Leader {
-    start: LeaderStart,
+    pub(crate) start: LeaderStart,
     high_watermark: Option<i64>,
     /// The position of the high watermark in the leader's log files.
     high_watermark_position: LogPosition,
@@ -54,34 +55,7 @@ pub(crate) struct LeaderStart {
     pub(crate) kraft_version: i16,
     pub(crate) granting_voters: Vec<NodeId>,
     pub(crate) fetch_timeout_ms: i64,
-    pub(crate) rules: LeaderRules,
-}
-
-/// The release-specific behaviour of a leader, and the injected bugs (mutants).
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct LeaderRules {
-    check_quorum: CheckQuorum,
-    commit_epoch: CommitEpoch,
-    /// Whether a leader that is not a voter counts its own log toward the high watermark.
-    non_voter_leader: LeaderOutsideVoters,
-    /// A leader that is not a voter does not count itself for check-quorum (KAFKA-16531).
-    non_voter_excludes_itself: Safeguard,
-    /// A replica's fetch offset may decrease (KAFKA-12181).
-    fetch_offset_may_go_back: Safeguard,
-    mutants: Mutants,
-}
-
-impl LeaderRules {
-    pub(crate) fn new(rules: &Rules) -> Self {
-        LeaderRules {
-            check_quorum: rules.raft.check_quorum,
-            commit_epoch: rules.raft.commit_epoch,
-            non_voter_leader: rules.raft.leader_outside_voters,
-            non_voter_excludes_itself: rules.safeguards.leader_outside_voters_needs_more,
-            fetch_offset_may_go_back: rules.safeguards.fetch_offset_may_go_back,
-            mutants: rules.mutants,
-        }
-    }
+    pub(crate) rules: Arc<Rules>,
 }
 
 /// The leader drops the state of an observer that has not fetched for this long.
@@ -122,14 +96,6 @@ impl Leader {
             kraft_version_upgrade: upgrade,
             start,
         }
-    }
-
-    pub(crate) fn start(&self) -> &LeaderStart {
-        &self.start
-    }
-
-    pub(crate) fn epoch_start_offset(&self) -> i64 {
-        self.start.epoch_start_offset
     }
 
     pub(crate) fn local_key(&self) -> ReplicaKey {
@@ -227,7 +193,7 @@ impl Leader {
     }
 
     fn checks_quorum(&self) -> bool {
-        match self.start.rules.check_quorum {
+        match self.start.rules.raft.check_quorum {
             CheckQuorum::Checked => self.voters.len() != 1,
             CheckQuorum::Unchecked => false,
             CheckQuorum::CheckedByOneVoterToo => true,
@@ -243,15 +209,15 @@ impl Leader {
         if key.id == self.local_id() {
             return Err(RaftFault::illegal("a fetch from the leader itself"));
         }
-        let mutants = self.start.rules.mutants;
-        if self.is_voter(key) || mutant!(mutants, CheckQuorumCountsObservers) {
+        if self.is_voter(key) || mutant!(self.start.rules, CheckQuorumCountsObservers) {
             self.fetched_voters.insert(key.id);
         }
         // Before the fix of KAFKA-16531, the leader counts itself even if it is not a voter.
+        let safeguards = &self.start.rules.safeguards;
         let counts_itself = self.voter(self.local_id()).is_some()
-            || !self.start.rules.non_voter_excludes_itself.is_present();
+            || !safeguards.leader_outside_voters_needs_more.is_present();
         let mut required_count = majority(self.voters.len());
-        if mutant!(mutants, CheckQuorumCountsOne) {
+        if mutant!(self.start.rules, CheckQuorumCountsOne) {
             required_count = required_count.min(2);
         }
         if self.fetched_voters.len() + usize::from(counts_itself) >= required_count {
@@ -263,7 +229,7 @@ impl Leader {
 
     pub(crate) fn restart_check_quorum_timer(&mut self, now_ms: i64) {
         let mut timeout_ms = check_quorum_timeout_ms(self.start.fetch_timeout_ms);
-        if mutant!(self.start.rules.mutants, CheckQuorumIsSlow) {
+        if mutant!(self.start.rules, CheckQuorumIsSlow) {
             timeout_ms *= 10;
         }
         self.check_quorum_timer.restart(now_ms, timeout_ms);
@@ -327,8 +293,8 @@ impl Leader {
         let local = self.local_key();
         let leader_end_offset = self.replica_state_mut(local).end_offset;
         let previous = self.replica_state_mut(key).end_offset;
-        if !self.start.rules.fetch_offset_may_go_back.is_present() && previous > Some(fetch_offset)
-        {
+        let safeguards = &self.start.rules.safeguards;
+        if !safeguards.fetch_offset_may_go_back.is_present() && previous > Some(fetch_offset) {
             return Err(RaftFault::illegal(format!(
                 "the fetch offset of {key} went from {} back to {fetch_offset}",
                 previous.to_text()
@@ -350,15 +316,16 @@ impl Leader {
         let mut voters: Vec<&ReplicaState> = self.voters.iter().collect();
         voters.sort_by_key(|state| state.key);
         let mut ends: Vec<Option<(i64, LogPosition)>> = voters.into_iter().map(end).collect();
-        if self.start.rules.non_voter_leader == LeaderOutsideVoters::Counted {
+        // With this rule, a leader that is not a voter counts its own log.
+        if self.start.rules.raft.leader_outside_voters == LeaderOutsideVoters::Counted {
             ends.extend(self.observer(self.local_key()).map(end));
         }
-        if mutant!(self.start.rules.mutants, CommittedWithoutMajority) {
+        if mutant!(self.start.rules, CommittedWithoutMajority) {
             let local_end = self.voter(self.local_id()).and_then(end);
             ends.extend([local_end, local_end]);
         }
         let (offset, position) = replicated_to_majority(&mut ends, |(end, _)| end)?;
-        let epoch_start_offset = match self.start.rules.commit_epoch {
+        let epoch_start_offset = match self.start.rules.raft.commit_epoch {
             CommitEpoch::OwnEpochFirst => self.start.epoch_start_offset,
             CommitEpoch::AnyEpoch => -1,
         };

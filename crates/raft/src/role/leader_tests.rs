@@ -9,7 +9,7 @@ use releases::Release;
 use releases::raft::BatchDrain;
 
 use super::kraft_version_upgrade::KRaftVersionUpgrade;
-use super::{EpochState, Leader, LeaderRules, LeaderStart};
+use super::{EpochState, Leader, LeaderStart};
 use crate::accumulator::Accumulator;
 use crate::{Endpoints, SharedBatches, SupportedVersionRange, VoterNode, VoterSet};
 
@@ -96,7 +96,7 @@ proptest! {
             kraft_version: 1,
             granting_voters: vec![NodeId(0), NodeId(1)],
             fetch_timeout_ms: 2000,
-            rules: LeaderRules::new(&Release::V4_4_0.rules()),
+            rules: Release::V4_4_0.rules().into(),
         };
         let accumulator = Accumulator::new(3, EPOCH_START, 25, SharedBatches::UntilDrain, BatchDrain::WhenComplete);
         let mut leader = Leader::new(start, accumulator, KRaftVersionUpgrade::Unavailable, 0);

@@ -23,9 +23,8 @@ pub(crate) use change_voter::{AddVoter, RemoveVoter};
 pub(crate) use epoch_state::{EpochState, LogComparison, VoteKind};
 pub(crate) use follower::Follower;
 pub(crate) use kraft_version_upgrade::KRaftVersionUpgrade;
-pub(crate) use leader::{Leader, LeaderRules, LeaderStart};
+pub(crate) use leader::{Leader, LeaderStart};
 pub(crate) use prospective::Prospective;
-use records::{NodeId, ReplicaKey};
 pub(crate) use replica_state::ReplicaState;
 pub(crate) use resigned::Resigned;
 pub(crate) use unattached::Unattached;
@@ -63,14 +62,6 @@ pub(crate) enum State {
     Follower(Follower),
     Leader(Box<Leader>),
     Resigned(Resigned),
-}
-
-/// The part of a role that is stored on disk.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct ElectionState {
-    pub(crate) epoch: i32,
-    pub(crate) leader: Option<NodeId>,
-    pub(crate) voted_key: Option<ReplicaKey>,
 }
 
 impl State {

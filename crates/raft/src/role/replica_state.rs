@@ -2,6 +2,7 @@ use raft_log::log::LogPosition;
 use records::ReplicaKey;
 
 use crate::Endpoints;
+use crate::voter_set::matches_key;
 
 /// The replication progress that the leader tracks for each replica, including itself.
 ///
@@ -35,8 +36,7 @@ impl ReplicaState {
 
     /// Whether the state belongs to this replica. A state without a directory id matches every directory of its node.
     pub(crate) fn matches(&self, key: ReplicaKey) -> bool {
-        self.key.id == key.id
-            && (self.key.directory_id.is_none() || self.key.directory_id == key.directory_id)
+        matches_key(self.key, key)
     }
 
     /// Handles a fetch from `fetch_offset`: the replica has all records before this offset.

@@ -70,7 +70,7 @@ fn names_without_an_offset_are_refused() {
     for name in ["x.swap", "x.cleaned", "x.index"] {
         let mut fixture = two_segments();
         fixture.write_file(name, b"");
-        let result = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0);
+        let result = fixture.try_open();
         assert_eq!(
             result.unwrap_err(),
             OpenError::SegmentName {
@@ -84,7 +84,7 @@ fn names_without_an_offset_are_refused() {
 fn a_swap_file_with_an_invalid_batch_length_is_refused() {
     let mut fixture = two_segments();
     fixture.write_file(&format!("{FIRST_SEGMENT}.swap"), &[0; 40]);
-    let result = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0);
+    let result = fixture.try_open();
     assert!(matches!(result, Err(OpenError::Corrupt(_))));
 }
 

@@ -9,7 +9,7 @@ use disk::{Disk, MemDisk};
 use records::OffsetAndEpoch;
 use records::metadata::{NoOpRecord, VersionedRecord};
 
-use super::{LogConfig, MetadataLog, MissingSnapshot, SafetySteps};
+use super::{LogConfig, MetadataLog, MissingSnapshot, OpenError, SafetySteps};
 use crate::batch::{Batch, BatchBuilder};
 use crate::checkpoint::{KRaftRecords, SnapshotWriter};
 
@@ -86,7 +86,11 @@ impl Fixture {
     }
 
     fn reopen(&mut self) {
-        self.log = MetadataLog::open(&mut self.disk, DIR, *self.log.config(), 0).unwrap();
+        self.log = self.try_open().unwrap();
+    }
+
+    fn try_open(&mut self) -> Result<MetadataLog, OpenError> {
+        MetadataLog::open(&mut self.disk, DIR, *self.log.config(), 0)
     }
 
     fn file_names(&mut self) -> Vec<String> {

@@ -127,7 +127,7 @@ fn a_missing_or_stale_epoch_file_is_rebuilt() {
     fixture.reopen();
     assert_eq!(fixture.file("leader-epoch-checkpoint"), "0\n2\n1 0\n3 1\n");
     fixture.write_file("leader-epoch-checkpoint", b"garbage");
-    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
+    let error = fixture.try_open().unwrap_err();
     assert!(matches!(error, OpenError::Corrupt(error) if error.position == 0));
 }
 
@@ -169,7 +169,7 @@ fn malformed_file_names_are_fatal() {
     ] {
         let mut fixture = Fixture::new(LogConfig::default());
         fixture.write_file(name, b"");
-        let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
+        let error = fixture.try_open().unwrap_err();
         assert!(error.to_string().contains(message), "{error}");
     }
 }
@@ -181,10 +181,10 @@ fn the_topic_id_must_be_that_of_the_metadata_log() {
         partition_metadata::FILE_NAME,
         b"version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAg",
     );
-    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
+    let error = fixture.try_open().unwrap_err();
     assert!(matches!(error, OpenError::InconsistentTopicId { .. }));
     fixture.write_file(partition_metadata::FILE_NAME, b"");
-    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
+    let error = fixture.try_open().unwrap_err();
     assert!(matches!(error, OpenError::Corrupt(_)));
 }
 
@@ -214,7 +214,7 @@ fn a_log_that_starts_above_zero_needs_a_checkpoint() {
     fixture.append_batches(1, 5);
     fixture.remove_file("00000000000000000000.log");
     fixture.write_snapshot(id(2, 1), 0);
-    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
+    let error = fixture.try_open().unwrap_err();
     assert_eq!(
         error,
         OpenError::InconsistentSnapshots {
@@ -255,7 +255,7 @@ fn opening_fails_if_an_obsolete_checkpoint_is_misnamed() {
     fixture.append(1, 1);
     fixture.write_file("00000000000000000001-0000000001-old.checkpoint", b"");
     fixture.write_snapshot(id(2, 1), 0);
-    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
+    let error = fixture.try_open().unwrap_err();
     let OpenError::Disk(error) = error else {
         panic!("{error}");
     };
@@ -273,7 +273,7 @@ fn decreasing_offsets_are_reported_with_their_position() {
     let mut bytes = fixture.file("00000000000000000000.log").to_vec();
     bytes[72..80].copy_from_slice(&0_i64.to_be_bytes());
     fixture.write_file("00000000000000000000.log", &bytes);
-    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
+    let error = fixture.try_open().unwrap_err();
     assert!(matches!(error, OpenError::Corrupt(error) if error.position == 72));
 }
 
@@ -292,7 +292,7 @@ fn a_magic_above_2_is_fatal_rather_than_truncated() {
         let mut bytes = content.clone();
         bytes[16] = magic;
         fixture.write_file("00000000000000000000.log", &bytes);
-        let result = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0);
+        let result = fixture.try_open();
         assert_eq!(result.is_err(), is_fatal, "magic {magic}");
     }
 }

@@ -1,7 +1,5 @@
 use super::*;
-use crate::log::{
-    IsNeeded, LogAppendError, NoLastEpoch, SnapshotError, TruncateError, Truncated, Validity,
-};
+use crate::log::{LogAppendError, NoLastEpoch, SnapshotError, TruncateError, Validity};
 
 #[test]
 fn a_segment_rolls_when_it_is_full() {
@@ -178,9 +176,9 @@ fn a_fetched_checkpoint_fully_truncates_the_log() {
             .unwrap()
     };
     fixture.write_snapshot(id(4, 1), 0);
-    assert_eq!(restart(&mut fixture), Truncated::No);
+    assert_eq!(restart(&mut fixture), None);
     fixture.write_snapshot(id(3, 2), 0);
-    assert_eq!(restart(&mut fixture), Truncated::AtSnapshot(id(3, 2)));
+    assert_eq!(restart(&mut fixture), Some(id(3, 2)));
     assert_eq!(fixture.log.end(), Ok(id(3, 2)));
     assert_eq!(fixture.log.high_watermark(), 3);
     assert_eq!(fixture.files_ending(".log"), ["00000000000000000003.log"]);
@@ -197,26 +195,24 @@ fn fetch_positions_are_validated() {
     for epoch in [2, 2, 4, 4, 4] {
         fixture.append(epoch, 1);
     }
-    let validate = |log: &MetadataLog, offset, epoch| {
-        let result = log.validate_offset_and_epoch(offset, epoch).unwrap();
-        (result.validity, result.offset_and_epoch)
-    };
+    let validate =
+        |log: &MetadataLog, offset, epoch| log.validate_offset_and_epoch(offset, epoch).unwrap();
     let log = &fixture.log;
-    assert_eq!(validate(log, 0, 9), (Validity::Valid, id(0, 0)));
-    assert_eq!(validate(log, 2, 2), (Validity::Valid, id(2, 2)));
-    assert_eq!(validate(log, 3, 2), (Validity::Diverging, id(2, 2)));
-    assert_eq!(validate(log, 3, 3), (Validity::Diverging, id(2, 2)));
-    assert_eq!(validate(log, 6, 4), (Validity::Diverging, id(5, 4)));
-    assert_eq!(validate(log, 5, 7), (Validity::Diverging, id(5, 4)));
-    assert_eq!(validate(log, 1, 1), (Validity::Diverging, id(0, 1)));
+    assert_eq!(validate(log, 0, 9), Validity::Valid);
+    assert_eq!(validate(log, 2, 2), Validity::Valid);
+    assert_eq!(validate(log, 3, 2), Validity::Diverging(id(2, 2)));
+    assert_eq!(validate(log, 3, 3), Validity::Diverging(id(2, 2)));
+    assert_eq!(validate(log, 6, 4), Validity::Diverging(id(5, 4)));
+    assert_eq!(validate(log, 5, 7), Validity::Diverging(id(5, 4)));
+    assert_eq!(validate(log, 1, 1), Validity::Diverging(id(0, 1)));
     fixture.write_snapshot(id(3, 4), 0);
     fixture.log.update_high_watermark(5);
     let Fixture { disk, log } = &mut fixture;
     assert!(log.delete_before_snapshot(disk, id(3, 4), 0).is_ok());
     assert_eq!(log.start_offset(), 3);
-    assert_eq!(validate(log, 1, 2), (Validity::Snapshot, id(3, 4)));
-    assert_eq!(validate(log, 3, 2), (Validity::Snapshot, id(3, 4)));
-    assert_eq!(validate(log, 3, 4), (Validity::Valid, id(3, 4)));
+    assert_eq!(validate(log, 1, 2), Validity::Snapshot(id(3, 4)));
+    assert_eq!(validate(log, 3, 2), Validity::Snapshot(id(3, 4)));
+    assert_eq!(validate(log, 3, 4), Validity::Valid);
     assert_eq!(log.end_offset_for_epoch(2), Ok(id(3, 4)));
 }
 
@@ -236,7 +232,7 @@ fn a_checkpoint_covers_only_committed_records() {
         check(id(3, 2)),
         Err(SnapshotError::NotInLog { .. })
     ));
-    assert_eq!(check(id(3, 1)), Ok(IsNeeded::Yes));
+    assert_eq!(check(id(3, 1)), Ok(true));
     let mut create = |id| fixture.log.create_new_snapshot(&mut fixture.disk, id, 7);
     assert!(create(id(3, 1)).unwrap().is_some());
     fixture.write_snapshot(id(2, 1), 5);
@@ -273,7 +269,7 @@ fn truncating_below_the_checkpoint_loses_the_last_epoch() {
     assert_eq!(fixture.log.end(), Err(error));
     assert_eq!(fixture.log.end_offset_for_epoch(3), Err(error));
     let result = fixture.log.check_new_snapshot(id(0, 3));
-    assert_eq!(result, Ok(IsNeeded::Yes), "offset 0 is valid in any epoch");
+    assert_eq!(result, Ok(true), "offset 0 is valid in any epoch");
     fixture.append(4, 1);
     assert_eq!(fixture.log.end(), Ok(id(1, 4)));
 }
