@@ -2,13 +2,12 @@
 
 mod answer;
 mod cell;
+mod disks;
 mod document;
-mod fixture;
 mod grid;
 mod report;
 mod scenarios;
 mod table;
-mod verdicts;
 
 use std::path::PathBuf;
 
@@ -20,8 +19,7 @@ use itertools::Itertools as _;
 use releases::{Release, RuleChange};
 use terminal::{CommandError, Console, Diagnosis, Exit, with_progress};
 
-use self::grid::outcomes_of;
-use self::verdicts::Matrix;
+use self::grid::Matrix;
 use super::outcomes;
 use super::run::html::HtmlOptions;
 use crate::accept::AcceptArgs;
@@ -77,11 +75,8 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     } else {
         &selected
     };
-    let cells = with_progress("starting the servers", || grid::compute(releases, &jobs));
-    builds.check()?;
-    let cells = cells.map_err(Diagnosis::new)?;
     let matrix = with_progress("judging the cells", || {
-        Matrix::judge(releases, cells, builds.releases(), accepted.as_ref(), &jobs)
+        Matrix::compute(releases, builds.releases(), accepted.as_ref(), &jobs)
     });
     builds.check()?;
     let matrix = matrix?;
@@ -163,9 +158,9 @@ fn unused_rules(matrix: &Matrix, changes: Vec<RuleChange>, jobs: &Jobs) -> Vec<S
             let mut others = release.changes().to_vec();
             others.retain(|change| change.id() != id);
             let base = release.base().with_rules(&others).ok();
-            let reverted = base.and_then(|base| Some((base, grid::compute(&[base], jobs).ok()?)));
-            reverted.is_none_or(|(base, other)| {
-                outcomes_of(&other, base) != outcomes_of(matrix.cells(), *release)
+            let reverted = base.and_then(|base| Matrix::compute(&[base], &[], None, jobs).ok());
+            reverted.is_none_or(|other| {
+                other.outcomes_of(other.releases[0]) != matrix.outcomes_of(*release)
             })
         })
     })

@@ -110,7 +110,7 @@ fn each_outcome_has_a_command_that_reproduces_it() {
     }
 }
 
-/// `kraftsim matrix` tabulates the bootstrap outcome by disk state. It is an independent check, because it uses no scenario.
+/// `kraftsim matrix` tabulates the bootstrap outcome by disk state. It finds a loss by the source of the records, and `run` by comparing them.
 #[test]
 fn outcomes_agree_with_the_matrix_in_every_state() {
     let zero_checkpoint = "1:__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
@@ -280,6 +280,23 @@ fn every_command_rejects_invalid_rules() {
         ] {
             folder.expect(&format!("{command} {options} --json"), 2, &[]);
         }
+    }
+}
+
+#[test]
+fn a_matrix_needs_releases_that_can_format() {
+    for (rule, reason) in [
+        ("storage.format_options=Basic", "the kafka-storage"),
+        ("config.quorum_addresses=StaticVoters", "is not set"),
+    ] {
+        let line = format!("matrix --rule raft.voter_records=Unsupported --rule {rule}");
+        let (status, text) = Workdir::new().output(&line);
+        let text = Vec::from_iter(text.split_whitespace()).join(" ");
+        assert_eq!(status, 2, "{text}");
+        assert!(
+            text.contains("cannot format a controller") && text.contains(reason),
+            "{text}"
+        );
     }
 }
 

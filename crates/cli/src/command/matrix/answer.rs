@@ -9,19 +9,19 @@ use rehearse::PhaseVerdict;
 use scenario::action::QuorumKind;
 use viewer::summary::{Block, Summary};
 
-use super::cell::{Cell, Disk};
-use super::fixture::DirectoryState;
-
+use super::cell::MatrixCell;
+use super::disks::{DirectoryState, Disk};
+use super::grid::Matrix;
 use super::table::{Grid, Wording};
-use super::verdicts::Matrix;
 use crate::command::checks::skip_blocks;
 use crate::problems::{ProblemDescription, acceptance_steps};
 use crate::verdict::headline;
 
 /// Everything but the tables, which a report shows as grids.
 pub(super) fn answer(matrix: &Matrix, batch: &Batch) -> Summary {
-    let lossy: Vec<&Cell> = matrix
-        .cells()
+    let lossy: Vec<&MatrixCell> = matrix
+        .cells
+        .iter()
         .filter(|cell| cell.outcome.loses_formatted_records)
         .collect();
     let mut summary = status(lossy.len(), batch);
@@ -57,7 +57,7 @@ fn status(losses: usize, batch: &Batch) -> Summary {
 }
 
 /// The disks and servers with a loss, and what avoids it according to the other cells.
-fn loss_steps(matrix: &Matrix, lossy: &[&Cell]) -> Vec<Block> {
+fn loss_steps(matrix: &Matrix, lossy: &[&MatrixCell]) -> Vec<Block> {
     let grids = Grid::both(matrix, Wording::Loss);
     let losses: Vec<String> = grids.iter().flat_map(Grid::losses).collect();
     if losses.is_empty() {
@@ -69,7 +69,7 @@ fn loss_steps(matrix: &Matrix, lossy: &[&Cell]) -> Vec<Block> {
         .map(|(label, loss)| Block::step(label, loss));
     let loses_own = lossy
         .iter()
-        .any(|cell| cell.disk == Disk::FormattedBy(cell.server));
+        .any(|cell| cell.scenario.disk == Disk::FormattedBy(cell.scenario.server));
     let advice = if loses_own {
         "Choose a server that does not lose them in the tables below."
     } else {
@@ -77,7 +77,9 @@ fn loss_steps(matrix: &Matrix, lossy: &[&Cell]) -> Vec<Block> {
     };
     let harm =
         "The feature levels and SCRAM users that `format` wrote do not reach the metadata log.";
-    let is_of_states_only = lossy.iter().all(|cell| cell.disk.formatter().is_none());
+    let is_of_states_only = lossy
+        .iter()
+        .all(|cell| cell.scenario.disk.formatter().is_none());
     let scope = "Only with files from elsewhere, such as the `format` of 4.4. No disk that these releases format loses records.";
     let scope = is_of_states_only.then(|| Block::step("when", scope));
     let end = [Block::step("to do", advice), Block::step("harm", harm)];
@@ -87,15 +89,16 @@ fn loss_steps(matrix: &Matrix, lossy: &[&Cell]) -> Vec<Block> {
 /// How many combinations have no active controller, and why.
 fn inactive_step(matrix: &Matrix) -> Option<Block> {
     let count = |verdict| {
-        let cells = matrix.cells();
+        let cells = matrix.cells.iter();
         cells.filter(|cell| cell.outcome.verdict == verdict).count()
     };
     let (exited, leaderless) = (count(PhaseVerdict::Exited), count(PhaseVerdict::NoLeader));
-    let without_voters = matrix.cells().filter(|cell| {
+    let without_voters = matrix.cells.iter().filter(|cell| {
         matches!(
-            cell.disk,
+            cell.scenario.disk,
             Disk::InState(DirectoryState::Neither | DirectoryState::LegacyOnly)
-        ) && (cell.quorum, cell.outcome.verdict) == (QuorumKind::Dynamic, PhaseVerdict::NoLeader)
+        ) && (cell.scenario.quorum, cell.outcome.verdict)
+            == (QuorumKind::Dynamic, PhaseVerdict::NoLeader)
     });
     let reason = if without_voters.count() == leaderless {
         ": in states 0 and 1, a dynamic quorum has no zero checkpoint that names its voters"
@@ -113,7 +116,7 @@ fn inactive_step(matrix: &Matrix) -> Option<Block> {
 /// One problem for each cause, with an example: if possible, a cell that loses records.
 fn problems(matrix: &Matrix) -> Vec<ProblemDescription> {
     let mut groups = BTreeMap::<_, Vec<_>>::new();
-    for cell in &matrix.verdicts {
+    for cell in &matrix.cells {
         let lines = cell
             .judgement
             .failed_lines()
@@ -135,7 +138,7 @@ fn problems(matrix: &Matrix) -> Vec<ProblemDescription> {
         let meanings: Vec<&str> = group.iter().map(|(_, problem)| problem.meaning()).collect();
         let (cell, mut problem) = group
             .into_iter()
-            .min_by_key(|(verdict, _)| !verdict.cell.outcome.loses_formatted_records)?;
+            .min_by_key(|(cell, _)| !cell.outcome.loses_formatted_records)?;
         let same = meanings
             .iter()
             .filter(|other| **other == problem.meaning())

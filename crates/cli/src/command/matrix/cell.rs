@@ -1,46 +1,73 @@
-//! Computes one cell of the matrix: starts a controller on a prepared disk, and records how it bootstraps.
+//! Computes one cell of the matrix: runs its scenario, judges it as `kraftsim run` does, and reads how the controller has bootstrapped.
 
+use engine::judge::{AcceptedBugs, JudgedViolation, Judgement, Status, explain_exit};
+use engine::observer::JournalEvent;
+use engine::playback::Options;
 use invariants::SourceKind;
-use raft_log::FileKind;
-use raft_log::batch::read_batches;
-use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
-use records::metadata::{MetadataRecord, VersionedRecord};
-use rehearse::{PhaseVerdict, Plan, PlannedNode, rehearse};
+use itertools::Itertools as _;
+use raft_log::legacy;
+use rehearse::PhaseVerdict;
 use releases::Release;
-use scenario::action::QuorumKind;
-use world::SimDisk;
+use terminal::Diagnosis;
 
-use super::fixture::{DirectoryState, Fixture, PARTITION_DIR};
+use super::disks::{DirectoryState, Disk};
+use super::scenarios::CellScenario;
+use crate::command::run::report::RunReport;
+use crate::problems::ClusterState;
 
-/// A row of the matrix.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Disk {
-    FormattedBy(Release),
-    InState(DirectoryState),
-}
-
-impl Disk {
-    pub(super) fn formatter(self) -> Option<Release> {
-        match self {
-            Disk::FormattedBy(release) => Some(release),
-            Disk::InState(_) => None,
-        }
-    }
-
-    pub(super) fn label(self) -> String {
-        match self {
-            Disk::FormattedBy(release) => format!("formatted by {release}"),
-            Disk::InState(state) => format!("state {}", state.number()),
-        }
-    }
-}
-
-/// The result of starting release `server` on a disk.
-pub(super) struct Cell {
-    pub disk: Disk,
-    pub quorum: QuorumKind,
-    pub server: Release,
+/// The result of starting a server on a disk.
+pub(super) struct MatrixCell {
+    pub scenario: CellScenario,
     pub outcome: CellOutcome,
+    pub judgement: Judgement,
+}
+
+impl MatrixCell {
+    /// `accepted` is the value of `--accept`.
+    pub(super) fn compute(
+        mut scenario: CellScenario,
+        jar_releases: &[Release],
+        accepted: Option<&AcceptedBugs>,
+    ) -> Result<Self, Diagnosis> {
+        let mut report = scenario.run(jar_releases, &Options::default())?;
+        if only_refuses_the_disk(&report.outcome.judgement) {
+            scenario.expect_exit();
+            report = scenario.run(jar_releases, &Options::default())?;
+        }
+        let outcome = CellOutcome::of(&scenario, &report);
+        let mut judgement = report.outcome.judgement;
+        judgement.policy = judgement.policy.accepting(accepted.cloned());
+        Ok(MatrixCell {
+            scenario,
+            outcome,
+            judgement,
+        })
+    }
+
+    /// The result with the violated invariants, such as `known bug: BOOT-4`; `None` if there is no violation that the cell does not expect.
+    pub(super) fn note(&self) -> Option<String> {
+        let ids = self
+            .violations()
+            .map(|entry| entry.violation.id)
+            .sorted()
+            .dedup()
+            .join(", ");
+        (!ids.is_empty()).then(|| format!("{}: {ids}", self.judgement.result()))
+    }
+
+    pub(super) fn violations(&self) -> impl Iterator<Item = &JudgedViolation> {
+        self.judgement
+            .violations()
+            .filter(|entry| self.judgement.status(entry) != Status::Expected)
+    }
+}
+
+/// Whether the server only exits by design, as it does for a disk that a newer release has formatted.
+fn only_refuses_the_disk(judgement: &Judgement) -> bool {
+    judgement.first_failure().is_some()
+        && judgement.failures().all(|entry| {
+            judgement.causes_of(entry).is_empty() && explain_exit(&entry.violation).is_some()
+        })
 }
 
 /// How a controller bootstraps, or why it does not.
@@ -76,40 +103,59 @@ impl WriteMode {
 }
 
 impl CellOutcome {
-    /// Starts `server` on a copy of a prepared disk.
-    pub(super) fn compute(fixture: &Fixture, server: Release) -> Self {
-        let node = PlannedNode {
-            config: fixture.config.clone(),
-            disk: fixture.disk.clone(),
-            release: server,
-        };
-        let id = fixture.config.node_id();
-        let mut run = rehearse(&Plan::new(vec![node]));
-        let mut phase = run.phases.pop().expect("a rehearsal has a phase");
-        let node = phase.nodes.remove(&id).expect("the node was started");
-        let activation = node.deciding_activation();
-        let records = activation.map_or_default(|activation| activation.records.clone());
-        let source = activation.map_or(SourceKind::None, |activation| activation.source);
-        let write = if has_transaction(&node.disk) {
-            WriteMode::Transaction
+    fn of(scenario: &CellScenario, report: &RunReport) -> Self {
+        let run = &report.outcome;
+        let (mut activation, mut end) = (None, None);
+        for entry in &run.journal {
+            match &entry.what {
+                JournalEvent::Active(_, decision) if decision.source != SourceKind::None => {
+                    activation = Some(decision);
+                }
+                JournalEvent::Ended(reason) | JournalEvent::Refused(reason) => end = Some(reason),
+                _ => {}
+            }
+        }
+        let cluster = ClusterState::after(&report.scenario, &run.journal);
+        let verdict = if !cluster.active.is_empty() {
+            PhaseVerdict::Active
+        } else if !cluster.up.is_empty() || end.is_some_and(world::DownReason::hangs) {
+            PhaseVerdict::NoLeader
         } else {
-            WriteMode::AtomicBatch
+            PhaseVerdict::Exited
         };
+        // The scenario lists the files before the start. No rule tells what a real tool writes, or what a real node deletes.
+        let mut printed = run.printed.iter().flatten();
+        let had_legacy_file = printed.any(|line| line.starts_with(legacy::FILE_NAME));
+        let node = &run.final_states[0];
+        let legacy_path = disk::path::join(&node.directories[0], legacy::FILE_NAME);
+        let source = activation.map_or(SourceKind::None, |decision| decision.source);
+        // A zero checkpoint with metadata records takes precedence.
+        let is_as_formatted = match scenario.disk {
+            Disk::InState(DirectoryState::Neither) => true,
+            Disk::InState(DirectoryState::Both) => source == SourceKind::ZeroCheckpoint,
+            _ if had_legacy_file => source == SourceKind::LegacyFile,
+            _ => source == SourceKind::ZeroCheckpoint,
+        };
+        let features = scenario.server.rules().features;
         CellOutcome {
-            loses_formatted_records: phase.verdict == PhaseVerdict::Active
-                && fixture
-                    .expected_source
-                    .is_some_and(|expected| expected != source),
-            deletes_legacy_file: fixture.is_legacy_file_deleted_on(&node.disk),
-            verdict: phase.verdict,
+            loses_formatted_records: verdict == PhaseVerdict::Active && !is_as_formatted,
+            deletes_legacy_file: had_legacy_file && !node.disk.has_entry(&legacy_path),
+            verdict,
             source,
-            record_count: records.len(),
-            write: (!records.is_empty()).then_some(write),
-            metadata_version: records
-                .iter()
-                .rev()
-                .find_map(|record| metadata_version_name(record, server)),
-            exit_reason: node.refusal,
+            record_count: activation.map_or(0, |decision| decision.bootstrap_records),
+            write: activation.map(|decision| {
+                if decision.in_transaction && verdict != PhaseVerdict::Exited {
+                    WriteMode::Transaction
+                } else {
+                    WriteMode::AtomicBatch
+                }
+            }),
+            metadata_version: activation
+                .and_then(|decision| features.metadata_version_named(&decision.metadata_version))
+                .map(|info| info.name),
+            exit_reason: end
+                .filter(|reason| reason.is_error_exit())
+                .map(ToString::to_string),
         }
     }
 
@@ -125,33 +171,4 @@ impl CellOutcome {
             (PhaseVerdict::Active, SourceKind::Configured) => "configuration",
         }
     }
-}
-
-fn has_transaction(disk: &SimDisk) -> bool {
-    let files = disk.files_in(PARTITION_DIR);
-    let mut segments = files.filter(|file| FileKind::from_name(file.name) == FileKind::Segment);
-    segments.any(|segment| {
-        let content = segment.content();
-        let batches = read_batches(segment.name, &content, 0).map_while(Result::ok);
-        batches.filter(|batch| !batch.is_control()).any(|batch| {
-            let data = batch.records().filter_map(Result::ok);
-            data.filter_map(|view| VersionedRecord::decode(view.value.as_deref()?).ok())
-                .any(|entry| matches!(entry.record, MetadataRecord::BeginTransaction(_)))
-        })
-    })
-}
-
-fn metadata_version_name(record: &VersionedRecord, server: Release) -> Option<&'static str> {
-    let MetadataRecord::FeatureLevel(feature) = &record.record else {
-        return None;
-    };
-    let level = MetadataVersion(feature.feature_level);
-    let lookup = |line: &ReleaseLine| FeatureTable::for_line(*line).metadata_version(level);
-    let info = ReleaseLine::ALL
-        .iter()
-        .rev()
-        .find_map(lookup)
-        .or_else(|| server.rules().features.metadata_version(level))
-        .filter(|_| feature.name == "metadata.version")?;
-    Some(info.name)
 }

@@ -4,14 +4,15 @@ use std::io;
 
 use serde_json::{Value, json};
 
-use super::cell::{Disk, WriteMode};
-use super::verdicts::{CellVerdict, Matrix};
+use super::cell::{MatrixCell, WriteMode};
+use super::disks::Disk;
+use super::grid::Matrix;
 use crate::builds::JarsCaveats;
 use crate::command::checks;
 use crate::output::joined;
 
 pub(super) fn document(matrix: &Matrix, jars: Option<&JarsCaveats>) -> Value {
-    let cells = matrix.verdicts.iter().map(cell_document);
+    let cells = matrix.cells.iter().map(cell_document);
     let (formatters, states): (Vec<_>, Vec<_>) = cells.partition(|cell| cell["state"].is_null());
     joined([
         json!({ "formatters": formatters, "states": states }),
@@ -27,7 +28,7 @@ pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
             .split(',');
     let mut writer = csv::Writer::from_writer(out);
     writer.write_record(["table", "row"].into_iter().chain(keys.clone()))?;
-    for cell in matrix.verdicts.iter().map(cell_document) {
+    for cell in matrix.cells.iter().map(cell_document) {
         let table = if cell["state"].is_null() {
             "formatter"
         } else {
@@ -47,20 +48,25 @@ pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
     writer.flush()
 }
 
-fn cell_document(verdict: &CellVerdict) -> Value {
-    let (cell, outcome) = (&verdict.cell, &verdict.cell.outcome);
-    let row = match cell.disk {
+fn cell_document(
+    MatrixCell {
+        scenario,
+        outcome,
+        judgement,
+    }: &MatrixCell,
+) -> Value {
+    let row = match scenario.disk {
         Disk::FormattedBy(release) => json!({ "formatter": release.name() }),
         Disk::InState(state) => {
-            json!({ "state": state.number(), "files": state.describe_files(cell.server) })
+            json!({ "state": state.number(), "files": state.describe_files(scenario.server) })
         }
     };
-    let violations = verdict.judgement.violations().map(|entry| {
-        files::json::violation_with_bugs(&entry.violation, &verdict.judgement.causes_of(entry))
+    let violations = judgement.violations().map(|entry| {
+        files::json::violation_with_bugs(&entry.violation, &judgement.causes_of(entry))
     });
     let result = json!({
-        "quorum": cell.quorum.name(),
-        "server": cell.server.name(),
+        "quorum": scenario.quorum.name(),
+        "server": scenario.server.name(),
         "outcome": outcome.verdict.name(),
         "bootstrap_source": outcome.source.name(),
         "bootstrap_records": outcome.record_count,
@@ -69,7 +75,7 @@ fn cell_document(verdict: &CellVerdict) -> Value {
         "loses_formatted_records": outcome.loses_formatted_records,
         "deletes_legacy_file": outcome.deletes_legacy_file,
         "refusal": outcome.exit_reason,
-        "result": verdict.judgement.result(),
+        "result": judgement.result(),
         "violations": violations.collect::<Value>(),
     });
     joined([row, result])

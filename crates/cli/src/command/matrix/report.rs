@@ -1,9 +1,7 @@
-//! The bootstrap matrix (disk states by release) as an HTML report. Each cell links to a scenario that reproduces its outcome.
+//! The bootstrap matrix (disk states by release) as an HTML report. Each cell links to the run of its scenario.
 
 use std::path::Path;
 
-use engine::observer::{JournalEntry, JournalEvent};
-use invariants::SourceKind;
 use itertools::{iproduct, join};
 use rayon::prelude::*;
 use rehearse::PhaseVerdict;
@@ -12,11 +10,10 @@ use scenario::action::QuorumKind;
 use terminal::Diagnosis;
 use viewer::{Grid, GridCell, GridRow};
 
-use super::cell::Disk;
-use super::fixture::DirectoryState;
-use super::grid::releases_supporting;
+use super::cell::MatrixCell;
+use super::disks::{DirectoryState, Disk};
+use super::grid::{Matrix, releases_supporting};
 use super::table::written_records;
-use super::verdicts::{CellVerdict, Matrix};
 use crate::command::run::html::HtmlOptions;
 use crate::command::run::report::RunReport;
 use crate::output::strings;
@@ -63,9 +60,9 @@ pub(super) fn save(
             cells: servers
                 .iter()
                 .filter_map(|server| matrix.get(disk, quorum, *server))
-                .map(|verdict| {
-                    shown.push(verdict);
-                    grid_cell(verdict, shown.len() - 1)
+                .map(|cell| {
+                    shown.push(cell);
+                    grid_cell(cell, shown.len() - 1)
                 })
                 .collect(),
         });
@@ -78,7 +75,7 @@ pub(super) fn save(
     }
     let reports: Result<Vec<RunReport>, Diagnosis> = shown
         .par_iter()
-        .map(|verdict| run(verdict, jar_releases))
+        .map(|cell| cell.scenario.run(jar_releases, &viewer::options()))
         .collect();
     let html_options = HtmlOptions {
         grids: &grids,
@@ -96,24 +93,8 @@ fn latest_patches() -> Vec<Release> {
     RuleSet::ALL.into_iter().filter_map(latest_patch).collect()
 }
 
-/// Runs the scenario. It must have the same outcome as the cell.
-fn run(verdict: &CellVerdict, jar_releases: &[Release]) -> Result<RunReport, Diagnosis> {
-    let (scenario, outcome) = (&verdict.scenario, &verdict.cell.outcome);
-    let report = scenario.run(jar_releases, &viewer::options())?;
-    let actual = bootstrap_outcome(&report);
-    let expected = match outcome.verdict {
-        PhaseVerdict::Active => (PhaseVerdict::Active, outcome.source, outcome.record_count),
-        other => (other, SourceKind::None, 0),
-    };
-    if actual == expected {
-        Ok(report)
-    } else {
-        Err(scenario.mismatch(format!("{actual:?} instead of {expected:?}")))
-    }
-}
-
-fn grid_cell(verdict: &CellVerdict, run: usize) -> GridCell {
-    let outcome = &verdict.cell.outcome;
+fn grid_cell(cell: &MatrixCell, run: usize) -> GridCell {
+    let outcome = &cell.outcome;
     let records = written_records(outcome).map(|records| {
         let version = outcome.metadata_version.unwrap_or("no metadata.version");
         format!("{version}, {records}")
@@ -127,27 +108,11 @@ fn grid_cell(verdict: &CellVerdict, run: usize) -> GridCell {
         text: outcome.label(),
         below: below.unwrap_or(""),
         detail: join(
-            [verdict.note(), outcome.exit_reason.clone().or(records)]
+            [cell.note(), outcome.exit_reason.clone().or(records)]
                 .iter()
                 .flatten(),
             "; ",
         ),
         run,
-    }
-}
-
-fn bootstrap_outcome(report: &RunReport) -> (PhaseVerdict, SourceKind, usize) {
-    let is_exit = |entry: &JournalEntry| {
-        matches!(
-            entry.what,
-            JournalEvent::Ended(_) | JournalEvent::Refused(_)
-        )
-    };
-    if report.outcome.journal.iter().any(is_exit) {
-        return (PhaseVerdict::Exited, SourceKind::None, 0);
-    }
-    match report.outcome.activations.first() {
-        Some(first) => (PhaseVerdict::Active, first.source, first.bootstrap_records),
-        None => (PhaseVerdict::NoLeader, SourceKind::None, 0),
     }
 }

@@ -1,32 +1,33 @@
 //! Gives the values of a cell to the shipped scenario that prepares its disk, and starts its server.
 
-use std::path::PathBuf;
-
-use engine::playback::Options;
-use files::scenarios::ScenarioText;
+use engine::playback::{InputFiles, Options, SetUpRefusal, set_up_refusal};
 use releases::Release;
+use scenario::action::QuorumKind;
 use scenario::parameters::bind;
 use terminal::{Diagnosis, Style};
 
-use super::cell::{Cell, Disk};
-use super::fixture::metadata_versions;
-use crate::command::run::{self, report::RunReport};
+use super::disks::{Disk, metadata_versions};
+use crate::command::run::report::{RunReport, unsaved};
+use crate::command::run::run_scenario;
 
 /// The scenario of one cell.
 pub(super) struct CellScenario {
+    pub(super) disk: Disk,
+    pub(super) quorum: QuorumKind,
+    pub(super) server: Release,
     /// The row and the column in words.
     pub(super) name: String,
     text: String,
 }
 
 impl CellScenario {
-    pub(super) fn of(cell: &Cell) -> Self {
-        let (quorum, server) = (cell.quorum.name(), cell.server);
+    pub(super) fn new(disk: Disk, quorum: QuorumKind, server: Release) -> Self {
         let name = format!(
-            "{}, {quorum} quorum, started on {server}",
-            cell.disk.label()
+            "{}, {} quorum, started on {server}",
+            disk.label(),
+            quorum.name()
         );
-        let (file, mut values) = match cell.disk {
+        let (file, mut values) = match disk {
             Disk::FormattedBy(release) => {
                 ("formatted".to_owned(), vec![("formatter", release.name())])
             }
@@ -37,7 +38,7 @@ impl CellScenario {
                 (format!("state-{}", state.number()), values.collect())
             }
         };
-        values.extend([("quorum", quorum), ("server", server.name())]);
+        values.extend([("quorum", quorum.name()), ("server", server.name())]);
         let values = values
             .into_iter()
             .map(|(name, value)| (name.to_owned(), value.to_owned()));
@@ -49,7 +50,13 @@ impl CellScenario {
             .lines()
             .filter(|line| !line.is_empty() && !line.starts_with("title "));
         let text = format!("title \"{name}\"\n{}\n", itertools::join(lines, "\n"));
-        CellScenario { name, text }
+        CellScenario {
+            disk,
+            quorum,
+            server,
+            name,
+            text,
+        }
     }
 
     /// Adds the expectation that the server exits.
@@ -63,22 +70,39 @@ impl CellScenario {
         jar_releases: &[Release],
         options: &Options,
     ) -> Result<RunReport, Diagnosis> {
-        let source = ScenarioText {
-            path: PathBuf::new(),
-            name: "cell.scenario".to_owned(),
-            text: self.text.clone(),
-        };
-        run::run_scenario(source, jar_releases, options)
-            .map_err(|problem| self.mismatch(problem.render(Style::Plain)))
+        let source = unsaved("cell.scenario", self.text.clone());
+        run_scenario(source, jar_releases, options).map_err(|problem| {
+            Diagnosis::new(format!(
+                "the scenario for this cell cannot run: {}",
+                self.name
+            ))
+            .found(problem.render(Style::Plain))
+            .advice("this is a bug in kraftsim: please report it")
+        })
     }
+}
 
-    /// The error for a run that does not have the outcome of its cell.
-    pub(super) fn mismatch(&self, actual: String) -> Diagnosis {
-        Diagnosis::new(format!(
-            "the scenario for this cell has a different outcome: {}",
-            self.name
-        ))
-        .found(actual)
-        .advice("this is a bug in kraftsim: please report it")
-    }
+/// Fails if `release` refuses to format a controller, because its cells would then say nothing about the bootstrap.
+pub(super) fn check_format(
+    release: Release,
+    quorum: QuorumKind,
+    jar_releases: &[Release],
+) -> Result<(), Diagnosis> {
+    let cell = CellScenario::new(Disk::FormattedBy(release), quorum, release);
+    // The run of the cell reports a scenario that cannot be read.
+    let Ok(scenario) = scenario::parse(&cell.text) else {
+        return Ok(());
+    };
+    let (scenario, files) = (scenario.with_jars(jar_releases), InputFiles::new());
+    let mut load = search::file_loader(&files);
+    let (problem, prefix) = match set_up_refusal(&scenario, &Options::default(), &mut load) {
+        None => return Ok(()),
+        Some(SetUpRefusal::Configuration(problem)) => (problem, "node 1 cannot be configured: "),
+        Some(SetUpRefusal::Format(problem)) => (problem, "node 1: format refused: "),
+    };
+    Err(Diagnosis::new(format!(
+        "{release} cannot format a controller of a {} quorum: {}",
+        quorum.name(),
+        problem.message.trim_start_matches(prefix)
+    )))
 }

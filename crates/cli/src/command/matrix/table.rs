@@ -9,10 +9,9 @@ use releases::Release;
 use scenario::action::QuorumKind;
 use viewer::summary::{Block, Cell, Summary, Table, Tone};
 
-use super::cell::{CellOutcome, Disk, WriteMode};
-use super::fixture::DirectoryState;
-
-use super::verdicts::{CellVerdict, Matrix};
+use super::cell::{CellOutcome, MatrixCell, WriteMode};
+use super::disks::{DirectoryState, Disk};
+use super::grid::Matrix;
 
 const LOST: &str = "LOST";
 
@@ -193,15 +192,15 @@ fn label(release: Release) -> String {
 fn row_of(matrix: &Matrix, disk: Disk, wording: Wording) -> [Vec<Cell>; 2] {
     QuorumKind::ALL.map(|quorum| {
         let cell_of = |server: &Release| match matrix.get(disk, quorum, *server) {
-            Some(verdict) => describe(verdict, wording),
+            Some(cell) => describe(cell, wording),
             None => "n/a".into(),
         };
         matrix.releases.iter().map(cell_of).collect()
     })
 }
 
-fn describe(verdict: &CellVerdict, wording: Wording) -> Cell {
-    let outcome = &verdict.cell.outcome;
+fn describe(cell: &MatrixCell, wording: Wording) -> Cell {
+    let outcome = &cell.outcome;
     let (is_lost, is_active) = (
         outcome.loses_formatted_records,
         outcome.verdict == PhaseVerdict::Active,
@@ -230,9 +229,9 @@ fn describe(verdict: &CellVerdict, wording: Wording) -> Cell {
         parts.push("deletes the legacy file".to_owned());
     }
     if wording == Wording::Full {
-        parts.extend(written_records(outcome).into_iter().chain(verdict.note()));
+        parts.extend(written_records(outcome).into_iter().chain(cell.note()));
     }
-    let (tone, mark) = match verdict.judgement.result() {
+    let (tone, mark) = match cell.judgement.result() {
         RunResult::Failed => (Tone::Bad, " (fails)"),
         _ if is_lost => (Tone::Bad, ""),
         RunResult::KnownBug => (Tone::Bad, " (bug)"),
