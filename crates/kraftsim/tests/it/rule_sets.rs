@@ -283,6 +283,15 @@ fn every_command_rejects_invalid_rules() {
     }
 }
 
+/// 3.7 plans a transaction for the records of 3.8, and exits before it has written any of them.
+#[test]
+fn the_matrix_names_the_write_that_an_exit_prevents() {
+    let matrix = Workdir::new().json("matrix --kafka 3.7.2,3.8.1");
+    let mut cells = list(&matrix["formatters"]).iter();
+    let exited = cells.find(|cell| cell["outcome"] == "exited").unwrap();
+    assert_eq!(exited["write"], "transaction");
+}
+
 #[test]
 fn a_matrix_needs_releases_that_can_format() {
     for (rule, reason) in [

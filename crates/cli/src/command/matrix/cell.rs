@@ -144,7 +144,7 @@ impl CellOutcome {
             source,
             record_count: activation.map_or(0, |decision| decision.bootstrap_records),
             write: activation.map(|decision| {
-                if decision.in_transaction && verdict != PhaseVerdict::Exited {
+                if decision.in_transaction {
                     WriteMode::Transaction
                 } else {
                     WriteMode::AtomicBatch
