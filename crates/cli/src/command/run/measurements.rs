@@ -8,6 +8,7 @@ use viewer::{Bin, DistributionRow, DistributionTable};
 
 use super::distribution::Distribution;
 use super::report::{RunReport, SeedRuns};
+use super::seed_measurements::SeedMeasurements;
 
 const MAX_BINS: u64 = 30;
 const HEADINGS: [&str; 6] = ["count", "not reached", "min", "median", "p99", "max"];
@@ -25,7 +26,7 @@ pub(crate) fn seconds(micros: u64) -> String {
     format!("{}.{:03}s", millis / 1000, millis % 1000)
 }
 
-fn row((label, values, format): Measurement<'_>) -> DistributionRow {
+fn row(label: &str, values: &Distribution, format: fn(u64) -> String) -> DistributionRow {
     let counts = [values.count(), values.failed].map(|count| count.to_string());
     let figures = values
         .figures()
@@ -39,7 +40,7 @@ fn row((label, values, format): Measurement<'_>) -> DistributionRow {
             count,
         });
     DistributionRow {
-        label,
+        label: label.to_owned(),
         cells: counts.into_iter().chain(figures).collect(),
         bins: bins.collect(),
         failed: values.failed,
@@ -73,39 +74,32 @@ fn notes(report: &RunReport, seeds: &SeedRuns) -> Vec<String> {
     notes
 }
 
-/// A label, its values, and their format.
-type Measurement<'a> = (String, &'a Distribution, fn(u64) -> String);
-
-fn measurements<'a>(report: &RunReport, seeds: &'a SeedRuns) -> Vec<Measurement<'a>> {
-    let (measurements, text) = (&seeds.measurements, report.display_text());
+fn rows(report: &RunReport, measurements: &SeedMeasurements) -> Vec<DistributionRow> {
+    let text = report.display_text();
     let lines = measurements.lines(&text).map(|(line, command, times)| {
-        (
-            format!("{}: {command}", report.lines.describe(line)),
-            times,
-            seconds as fn(u64) -> String,
-        )
+        let label = format!("{}: {command}", report.lines.describe(line));
+        row(&label, times, seconds)
     });
-    let number: fn(u64) -> String = |count| count.to_string();
+    let number = |count: u64| count.to_string();
     let totals = [
-        (
+        row(
             "time until first writable",
             &measurements.first_writable,
-            seconds as _,
+            seconds,
         ),
-        (
+        row(
             "time not writable after that",
             &measurements.unwritable,
-            seconds as _,
+            seconds,
         ),
-        ("longest outage", &measurements.longest_outage, seconds as _),
-        ("elections", &measurements.elections, number),
-        (
+        row("longest outage", &measurements.longest_outage, seconds),
+        row("elections", &measurements.elections, number),
+        row(
             "elections without a winner",
             &measurements.undecided_elections,
             number,
         ),
     ];
-    let totals = totals.map(|(label, values, format)| (label.to_owned(), values, format));
     lines.chain(totals).collect()
 }
 
@@ -117,42 +111,36 @@ pub(super) fn table(report: &RunReport) -> Option<DistributionTable> {
         report.source.name,
         counted(seeds.run_count, "seed")
     );
-    let rows = measurements(report, seeds).into_iter().map(row).collect();
     (seeds.run_count > 0).then(|| DistributionTable {
         title,
         headings: &HEADINGS,
-        rows,
+        rows: rows(report, &seeds.measurements),
         notes: notes(report, seeds),
     })
 }
 
 /// The [`table`] for a summary. The column `not reached` is left out if it has only zeros.
 pub(super) fn blocks(report: &RunReport) -> Vec<Block> {
-    let Some(seeds) = report
-        .seed_runs
-        .as_ref()
-        .filter(|seeds| seeds.run_count > 0)
-    else {
+    let Some(table) = table(report) else {
         return Vec::new();
     };
-    let all = measurements(report, seeds).into_iter();
-    let (measured, unreached): (Vec<_>, Vec<_>) =
-        all.partition(|(_, values, _)| values.failed < values.count());
-    let has_unreached = measured.iter().any(|(_, values, _)| values.failed > 0);
+    let (unreached, measured): (Vec<_>, Vec<_>) =
+        table.rows.into_iter().partition(|row| row.bins.is_empty());
+    let has_unreached = measured.iter().any(|row| row.failed > 0);
     let columns: Vec<usize> = (0..HEADINGS.len())
         .filter(|column| has_unreached || *column != 1)
         .collect();
     let headings = std::iter::once("simulated time").chain(columns.iter().map(|at| HEADINGS[*at]));
-    let rows = measured.into_iter().map(row).map(|row| {
+    let rows = measured.into_iter().map(|row| {
         let cells = columns.iter().map(move |at| row.cells[*at].clone());
         std::iter::once(row.label).chain(cells)
     });
     let mut blocks = vec![Table::new(headings, rows).into()];
     if !unreached.is_empty() {
-        let labels = itertools::join(unreached.iter().map(|(label, ..)| label), "; ");
+        let labels = itertools::join(unreached.iter().map(|row| &row.label), "; ");
         blocks.push(Block::text(format!("No seed has a time for: {labels}")));
     }
-    blocks.extend(notes(report, seeds).into_iter().map(Block::text));
+    blocks.extend(table.notes.into_iter().map(Block::text));
     blocks
 }
 
