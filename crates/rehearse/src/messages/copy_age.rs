@@ -56,8 +56,7 @@ impl Partitions {
 
     /// The in-sync replicas, if none was shut down cleanly or was seen running. Only a shutdown marker shows that nothing was written later.
     pub(super) fn without_clean_replica(&self, partition: &Partition) -> Vec<NodeId> {
-        let is_final =
-            |id: &NodeId| self.shutdown(*id) == Shutdown::Clean || self.was_seen_running(*id);
+        let is_final = |id: &NodeId| self.shutdown(*id).is_final() || self.was_seen_running(*id);
         let holders = partition.on_disk.iter().map(|replica| replica.node);
         let ids: Vec<_> = holders.filter(|id| partition.is_electable(*id)).collect();
         if ids.iter().any(is_final) {

@@ -179,7 +179,9 @@ impl Partitions {
                     _ if !partition.is_in_elr(id) => Candidacy::InSync,
                     Shutdown::Clean => Candidacy::Eligible,
                     Shutdown::Unknown(_) => Candidacy::EligibleIfClean,
-                    Shutdown::Unclean | Shutdown::Earlier => continue,
+                    Shutdown::BeforeNewDirectory | Shutdown::Unclean | Shutdown::Earlier => {
+                        continue;
+                    }
                 };
                 names.push(((id, candidacy), partition.name()));
             }

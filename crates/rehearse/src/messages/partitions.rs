@@ -173,7 +173,7 @@ impl Partitions {
         for (id, shutdown) in &self.shutdowns {
             let is_dated = match shutdown {
                 // The marker is the last file that the registered process has written, but a restore can leave it among older ones.
-                Shutdown::Clean => {
+                Shutdown::Clean | Shutdown::BeforeNewDirectory => {
                     self.stopped.insert(*id);
                     let mut replicas = self.all.iter().flat_map(|partition| &partition.on_disk);
                     let has_log = self.log_ends.get(id).is_some_and(|end| *end > 0);
@@ -245,7 +245,7 @@ impl Partitions {
             for node in partition.lagging_nodes() {
                 if partition.is_electable(node) {
                     distrusted.insert(node);
-                } else if self.shutdown(node) != Shutdown::Clean {
+                } else if !self.shutdown(node).is_final() {
                     // A clean shutdown marker with the latest broker epoch would show that the broker was stopped early, not restored.
                     possibly_restored.insert(node);
                 }

@@ -5,10 +5,13 @@ use raft_log::offset_checkpoint::{CLEAN_SHUTDOWN_FILE, HIGH_WATERMARKS, clean_sh
 use world::SimDisk;
 
 use crate::plan::PlannedNode;
+use crate::stored::folders_in;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shutdown {
     Clean,
+    /// A directory was added after a clean shutdown. The others are up to date, but Kafka wants the marker in every directory.
+    BeforeNewDirectory,
     /// The broker was still running or was killed.
     Unclean,
     /// A directory has the marker of an earlier process than the one that registered last.
@@ -28,8 +31,17 @@ impl Shutdown {
                 && !has_file(dir, ".lock")
                 && !has_file(dir, CLEAN_SHUTDOWN_FILE)
         };
+        let is_used = |dir: &&String| {
+            let mut folders = folders_in(&node.disk, dir).into_iter();
+            has_file(dir, HIGH_WATERMARKS)
+                || has_file(dir, CLEAN_SHUTDOWN_FILE)
+                || folders.any(|name| !world::is_metadata_log(&name))
+        };
+        let used: Vec<String> = dirs().filter(is_used).cloned().collect();
         if has_clean_shutdown_marker(&node.disk, &node.server().log_dirs, epoch) {
             Shutdown::Clean
+        } else if !used.is_empty() && has_clean_shutdown_marker(&node.disk, &used, epoch) {
+            Shutdown::BeforeNewDirectory
         } else if dirs().any(|dir| {
             epoch_in_marker(&node.disk, dir).is_some_and(|old| (0..epoch).contains(&old))
         }) {
@@ -41,8 +53,14 @@ impl Shutdown {
         }
     }
 
+    /// Whether the markers show that nothing was written to the replicas later.
+    pub(super) fn is_final(self) -> bool {
+        matches!(self, Shutdown::Clean | Shutdown::BeforeNewDirectory)
+    }
+
+    /// Whether the broker would register as after an unclean shutdown.
     pub(super) fn is_unclean(self) -> bool {
-        matches!(self, Shutdown::Unclean | Shutdown::Earlier)
+        !matches!(self, Shutdown::Clean | Shutdown::Unknown(_))
     }
 
     pub(super) fn is_unknown(self) -> bool {

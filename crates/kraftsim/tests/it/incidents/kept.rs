@@ -166,6 +166,25 @@ fn a_shutdown_marker_dates_only_the_files_that_the_shutdown_has_left() {
 }
 
 #[test]
+fn a_new_directory_needs_no_shutdown_marker() {
+    let cluster = with_segments(cluster_after("stop 11 12\nrun 5s\nstop 1"), &[START_MS]);
+    for id in [11, 12] {
+        let node = cluster.arg(&format!("kept/a/node-{id}"));
+        configure(&cluster, id, &format!("log.dirs={node}/data,{node}/new"));
+        cluster.run_ok(&format!(
+            "format --kafka 4.4.0 -c kept/a/node-{id}/server.properties -t c2NlbmFyaW8tY2x1c3Rlcg --ignore-formatted"
+        ));
+    }
+    assert_eq!(messages(&cluster, ""), KEPT);
+    // A broker that has used a directory leaves its marker there too.
+    for id in [11, 12] {
+        let file = format!("kept/a/node-{id}/new/replication-offset-checkpoint");
+        cluster.write(&file, "0\n0\n");
+    }
+    assert_eq!(messages(&cluster, ""), "restored-disks");
+}
+
+#[test]
 fn a_later_configuration_that_deletes_messages_is_a_warning() {
     let cluster = with_segments(cluster_after("stop all"), &[START_MS]);
     for (value, count) in [(-1, 0), (168, 1)] {
