@@ -32,11 +32,16 @@ fn explanations(rehearsal: &Rehearsal) -> Vec<bool> {
 
 fn is_as_requested(path: &Path, rehearsal: &Rehearsal) -> bool {
     let last = rehearsal.phases.last().unwrap();
+    let brokers = &last.audit.brokers;
+    // Each partition has one replica. On a new disk it can lack a leader until the next periodic election, also in real Kafka:
+    // see the workaround in docs/findings/offline-replica-elected.md.
+    let is_reformat = |step: &Step| matches!(step, Step::Reformat(_));
+    let loses_replicas = path.is_combined && path.steps.iter().any(is_reformat);
     last.verdict == PhaseVerdict::Active
         && last.facts == Some(path.expected().facts)
         && !last.nodes.values().any(rehearse::NodeOutcome::is_down)
-        && last.audit.brokers.not_serving.is_empty()
-        && last.audit.brokers.under_replicated == 0
+        && brokers.not_serving.is_empty()
+        && (brokers.under_replicated == 0 || loses_replicas)
 }
 
 #[test]
