@@ -1,3 +1,4 @@
+use std::net::Ipv4Addr;
 use std::str::FromStr;
 
 /// The code point of the digit zero in each non-ASCII script that Java 17's `Character.digit(char, 10)` accepts.
@@ -71,6 +72,26 @@ fn parse_hex_double(text: &str, is_negative: bool) -> Option<f64> {
         value * 2_f64.powi(shift)
     };
     has_digits.then(|| if is_negative { -scaled } else { scaled })
+}
+
+/// Reads an IPv4 address of one to four decimal numbers. The last number fills the remaining part of the 32 bits. See
+/// Java 17, `sun.net.util.IPAddressUtil.textToNumericFormatV4`.
+pub fn parse_java_ipv4(text: &str) -> Option<Ipv4Addr> {
+    let is_numeric = |byte: u8| byte.is_ascii_digit() || byte == b'.';
+    if text.len() > 15 || !text.bytes().all(is_numeric) {
+        return None;
+    }
+    let numbers: Option<Vec<u64>> = text.split('.').map(|number| number.parse().ok()).collect();
+    let numbers = numbers.filter(|numbers| numbers.len() <= 4)?;
+    let (last, octets) = numbers.split_last()?;
+    let last_bits = 32 - 8 * octets.len() as u32;
+    if octets.iter().any(|octet| *octet > 255) || *last >= 1 << last_bits {
+        return None;
+    }
+    let high = octets.iter().fold(0, |high, octet| (high << 8) | octet);
+    u32::try_from((high << last_bits) | last)
+        .ok()
+        .map(Ipv4Addr::from)
 }
 
 #[cfg(test)]

@@ -36,9 +36,9 @@ pub mod providers;
 mod server;
 
 pub use java_date::java_date;
-pub use java_number::{parse_java_double, parse_java_integer};
+pub use java_number::{parse_java_double, parse_java_integer, parse_java_ipv4};
 pub use server::{
-    AutoJoin, ConfigError, HostAndPort, LeaderRebalance, Listener, MAX_ITEMS, MIN_ISR,
-    MetadataLogSettings, ProcessRole, QuorumSettings, ServerConfig, TopicSettings,
-    ZookeeperMigration, is_metadata_version, java_trim,
+    AutoJoin, ConfigError, HostAndPort, Listener, MAX_ITEMS, MIN_ISR, MetadataLogSettings,
+    ProcessRole, QuorumSettings, ServerConfig, TopicSettings, ZookeeperMigration,
+    is_metadata_version, java_trim,
 };

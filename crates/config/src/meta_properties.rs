@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use determinism::RecentResults;
+use disk::{Disk, DiskError};
 use raft_log::{Corrupt, quoted};
 use records::{NodeId, Uuid};
 
@@ -118,6 +119,29 @@ impl MetaProperties {
     /// Serializes the file. `date` is the timestamp for the header comment.
     pub fn to_bytes(&self, date: &str) -> Bytes {
         store(self.entries(), date)
+    }
+}
+
+/// What a directory has as its `meta.properties`.
+pub enum MetaFile {
+    Missing,
+    /// Holds the reason.
+    Unreadable(String),
+    Valid(MetaProperties),
+}
+
+impl MetaFile {
+    /// Reads and parses `file`. The only error is a simulated crash.
+    pub fn read(disk: &mut impl Disk, file: &str) -> Result<MetaFile, DiskError> {
+        match disk.read(file) {
+            Ok(bytes) => Ok(match MetaProperties::parse(file, &bytes) {
+                Ok(meta) => MetaFile::Valid(meta),
+                Err(corrupt) => MetaFile::Unreadable(corrupt.to_string()),
+            }),
+            Err(DiskError::NotFound { .. }) => Ok(MetaFile::Missing),
+            Err(DiskError::Crash) => Err(DiskError::Crash),
+            Err(error) => Ok(MetaFile::Unreadable(error.to_string())),
+        }
     }
 }
 

@@ -20,7 +20,7 @@ use records::feature::UnstableFeatureVersions;
 use releases::config::{DuplicateRoles, QuorumAddresses};
 use releases::{Definitions, Rules};
 pub use role::ProcessRole;
-pub use settings::{AutoJoin, LeaderRebalance, MetadataLogSettings, QuorumSettings, TopicSettings};
+pub use settings::{AutoJoin, MetadataLogSettings, QuorumSettings, TopicSettings};
 use values::{Entries, Values};
 pub use values::{MAX_ITEMS, is_metadata_version, trim as java_trim};
 

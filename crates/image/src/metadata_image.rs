@@ -98,9 +98,7 @@ impl MetadataImage {
     #[must_use]
     pub fn snapshot_base(&self) -> Self {
         let mut next = Self::empty();
-        next.features.metadata_version = self.features.metadata_version;
-        next.features.zk_migration_state = self.features.zk_migration_state;
-        next.hash = next.features.hash();
+        next.features = self.features.without_levels(&mut next.hash);
         next.producer_ids
             .set(self.producer_ids.next_producer_id(), &mut next.hash);
         next

@@ -1,10 +1,10 @@
 use std::collections::BTreeMap;
 
 use config::ServerConfig;
-use config::meta_properties::{FILE_NAME, MetaProperties};
+use config::meta_properties::{FILE_NAME, MetaFile, MetaProperties};
 use determinism::Rng;
 use disk::{Disk, DiskError, path};
-use raft_log::file::{TempFileCleanup, read_if_exists, replace};
+use raft_log::file::{TempFileCleanup, replace};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::{NodeId, Uuid};
 
@@ -109,16 +109,14 @@ pub(crate) fn open(
     if let Some(dir) = ensemble.unformatted_dirs.first() {
         return Err(DirectoryRefusal::NotFormatted { dir: dir.clone() }.into());
     }
-    let mut cluster_id = None;
     let mut dirs_without_id = Vec::new();
     for (dir, meta) in &ensemble.properties {
         if meta.node_id.is_none() {
             return Err(DirectoryRefusal::NoNodeId { dir: dir.clone() }.into());
         }
-        let Some(cluster) = &meta.cluster_id else {
+        if meta.cluster_id.is_none() {
             return Err(DirectoryRefusal::NoClusterId { dir: dir.clone() }.into());
-        };
-        cluster_id.get_or_insert_with(|| cluster.clone());
+        }
         if meta.directory_id.is_none() {
             dirs_without_id.push(dir.clone());
         }
@@ -133,42 +131,23 @@ pub(crate) fn open(
         let file = path::join(&dir, FILE_NAME);
         replace(disk, &file, &meta.to_bytes(date), TempFileCleanup::Remove)?;
     }
-    let metadata_dir_id = ensemble
-        .properties
-        .get(&config.metadata_log_dir)
-        .and_then(|meta| meta.directory_id);
+    // By now the metadata directory has a readable file, with a cluster id and a directory id.
+    let meta = &ensemble.properties[&config.metadata_log_dir];
     let with_id = |dir: &String| Some((dir.clone(), ensemble.properties.get(dir)?.directory_id?));
     Ok(Directories {
         log_dirs: config.log_dirs.iter().filter_map(with_id).collect(),
-        cluster_id: cluster_id.expect("at least one file was read, and each has a cluster id"),
-        metadata_directory_id: metadata_dir_id
-            .expect("the metadata directory has a readable file, and an id by now"),
+        cluster_id: meta.cluster_id.clone().expect("each file has a cluster id"),
+        metadata_directory_id: meta.directory_id.expect("each file has a directory id"),
     })
 }
 
 fn read_all(config: &ServerConfig, disk: &mut impl Disk) -> Result<Ensemble, DirectoriesError> {
     let mut ensemble = Ensemble::default();
     for dir in config.all_directories() {
-        let file = path::join(&dir, FILE_NAME);
-        let bytes = match read_if_exists(disk, &file) {
-            Ok(Some(bytes)) => bytes,
-            Ok(None) => {
-                ensemble.unformatted_dirs.push(dir);
-                continue;
-            }
-            Err(DiskError::Crash) => return Err(DiskError::Crash.into()),
-            Err(error) => {
-                ensemble.unreadable.insert(dir, error.to_string());
-                continue;
-            }
-        };
-        match MetaProperties::parse(&file, &bytes) {
-            Ok(meta) => {
-                ensemble.properties.insert(dir, meta);
-            }
-            Err(corrupt) => {
-                ensemble.unreadable.insert(dir, corrupt.to_string());
-            }
+        match MetaFile::read(disk, &path::join(&dir, FILE_NAME))? {
+            MetaFile::Valid(meta) => _ = ensemble.properties.insert(dir, meta),
+            MetaFile::Missing => ensemble.unformatted_dirs.push(dir),
+            MetaFile::Unreadable(reason) => _ = ensemble.unreadable.insert(dir, reason),
         }
     }
     Ok(ensemble)

@@ -81,13 +81,6 @@ pub(crate) struct Exit {
     pub exception: Option<&'static str>,
 }
 
-impl Exit {
-    pub(crate) fn new(reason: impl Into<ExitReason>, exception: Option<&'static str>) -> Self {
-        let reason = reason.into();
-        Exit { reason, exception }
-    }
-}
-
 /// Omits the exception: this output is hashed to compare simulation states, and the exception has no effect on a run.
 impl fmt::Debug for Exit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

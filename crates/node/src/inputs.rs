@@ -5,24 +5,19 @@ use quorum_controller::{ControllerRequest, RequestError};
 use raft::message::{Errors, Inbound, InboundRequest, Request, Response};
 use releases::mutant; // `mutant!` is true if a test has injected that bug.
 
-use crate::requester::{ControllerRequester, Requester};
+use crate::requester::{ControllerRequester, RaftRequester};
 use crate::{Destination, Node, Payload, RequestId, Sender, Versions};
 
 impl Node {
     /// Passes an incoming message to the component that handles it.
     pub fn deliver(&mut self, now: Time, sender: Sender<'_>, payload: Payload) {
-        let (node, connection) = (sender.node, sender.connection);
-        let requester = |request| ControllerRequester::new(node, connection, request);
+        let requester = |request| ControllerRequester::new(sender, request);
         match payload {
             Payload::RaftRequest {
                 correlation_id,
                 request,
             } => {
-                let requester = Requester {
-                    node,
-                    connection,
-                    correlation_id,
-                };
+                let requester = RaftRequester::new(sender, correlation_id);
                 self.receive_request(now, requester, sender.versions, request);
             }
             Payload::RaftResponse {
@@ -45,6 +40,7 @@ impl Node {
             }
             // An admin client's `describeFeatures` call.
             Payload::AskForFeatures { number } => {
+                let (node, connection) = (sender.node, sender.connection);
                 let features = self.finalized_features();
                 let response = Payload::Features { number, features };
                 self.outbox
@@ -86,15 +82,14 @@ impl Node {
     fn receive_request(
         &mut self,
         now: Time,
-        requester: Requester,
+        requester: RaftRequester,
         versions: Versions<'_>,
         request: Request,
     ) {
         let api = request.api();
         if self.rules.raft.api_versions.versions(api.code()).is_none() {
             // The receiver lacks this API. In Kafka, the sender's network client synthesizes this error response.
-            self.outbox
-                .push_back(requester.respond(Response::failed(api, Errors::UNSUPPORTED_VERSION)));
+            self.outbox.push_back(requester.unsupported_version(api));
             return;
         }
         let api_version = match versions {
@@ -109,8 +104,7 @@ impl Node {
             Versions::Exactly(version) => version,
         };
         let Ok(request) = request.at_version(api_version) else {
-            self.outbox
-                .push_back(requester.respond(Response::failed(api, Errors::UNSUPPORTED_VERSION)));
+            self.outbox.push_back(requester.unsupported_version(api));
             return;
         };
         let token = self.next_token;

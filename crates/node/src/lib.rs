@@ -91,7 +91,7 @@ mod view;
 
 #[doc(hidden)]
 pub use any_node::AnyNode;
-pub use broker::{Broker, BrokerFault, BrokerState, IsrExpansions, broker_features};
+pub use broker::{Broker, BrokerFault, BrokerState, IsrExpansions};
 pub use callback::{Callback, Listener};
 pub use channel::Channel;
 pub use components::Components;
@@ -104,7 +104,7 @@ pub use node_view::{LoaderView, NodeView};
 pub use protocol::payload::{
     Connection, Destination, FinalizedFeatures, Payload, RequestId, Sender, Versions, error_code,
 };
-pub use quorum_controller::ProcessedRequest;
+pub use quorum_controller::{ProcessedRequest, advertised_features as broker_features};
 pub use raft_observer::{RaftCall, RaftObserver};
 pub use registrar::RegistrationState;
 pub use rng::NodeRng;

@@ -33,15 +33,8 @@ pub(crate) struct PublishedFeatures {
 }
 
 fn to_finalized(epoch: Option<i64>, features: &FeaturesImage) -> FinalizedFeatures {
-    let version = features.metadata_version();
-    let version = version.map(|version| (METADATA_VERSION.to_owned(), version.0));
-    let other_levels = features
-        .levels()
-        .map(|(name, level)| (name.to_owned(), level));
-    FinalizedFeatures {
-        epoch,
-        levels: other_levels.chain(version).collect(),
-    }
+    let levels = features.levels_with(features.metadata_version());
+    FinalizedFeatures { epoch, levels }
 }
 
 fn with_only_metadata_version(version: MetadataVersion) -> FinalizedFeatures {

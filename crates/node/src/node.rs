@@ -6,7 +6,7 @@ use disk::Disk;
 use quorum_controller::{Controller, ControllerRng};
 use raft::message::{ApiKey, Inbound, Outbound};
 use raft::wire::apply_server_rewrites;
-use raft::{MessageQueue, Replica, Role};
+use raft::{MessageQueue, RaftFault, Replica, Role};
 use records::NodeId;
 use releases::Rules;
 
@@ -16,7 +16,7 @@ use crate::handled_request::{HandledRequest, LastHandledRequest};
 use crate::metadata::Metadata;
 use crate::raft_observer::{ObservedClient, RaftObserver};
 use crate::registrar::Registrar;
-use crate::requester::{ControllerRequester, Requester};
+use crate::requester::{ControllerRequester, RaftRequester};
 use crate::{
     Broker, BrokerFault, Callback, Destination, ExitReason, IsrExpansions, Listener, NodeConfig,
     Payload, Termination, Thread, exception,
@@ -56,7 +56,7 @@ pub struct Node {
     /// In-flight outbound raft requests by correlation id, each with its destination and API.
     pub(crate) in_flight: BTreeMap<i32, (raft::message::Node, ApiKey)>,
     /// Received requests that wait for a response from raft, by token.
-    pub(crate) raft_requesters: BTreeMap<u64, Requester>,
+    pub(crate) raft_requesters: BTreeMap<u64, RaftRequester>,
     pub(crate) next_token: u64,
     /// Received requests that wait for a response from the controller.
     pub(crate) controller_requesters: BTreeMap<quorum_controller::RequestId, ControllerRequester>,
@@ -184,8 +184,15 @@ impl Node {
                 self.notify_listeners(now, observer);
                 let outcome = outcome.and_then(|()| self.finish_stop(disk));
                 outcome.map_err(|fault| {
-                    let exit = Exit::new(&fault, exception::for_raft(&fault));
-                    self.record_exit(exit, to_termination(fault))
+                    let termination = self.exit_on(thread, &fault, exception::for_raft(&fault));
+                    match fault {
+                        RaftFault::Disk(disk::DiskError::Crash) => Termination::CrashedAtDisk,
+                        RaftFault::EndlessRead { .. } => Termination::Hangs {
+                            thread,
+                            reason: fault.to_string(),
+                        },
+                        _ => termination,
+                    }
                 })
             }
             (Thread::Controller, _) => self.run_controller(now, observer),
@@ -194,11 +201,7 @@ impl Node {
                     .deletion
                     .poll(&self.rules, &metadata.loader, self.config.server(), disk)
                     .map_err(|_| Termination::CrashedAtDisk),
-                Err(fault) => {
-                    let reason = fault.to_string();
-                    let exit = Exit::new(&fault, exception::for_loader(&fault));
-                    Err(self.record_exit(exit, Termination::Fault { thread, reason }))
-                }
+                Err(fault) => Err(self.exit_on(thread, &fault, exception::for_loader(&fault))),
             },
             (Thread::Registration, _) => self.run_registration(now, disk),
             (Thread::Snapshots, Some(metadata)) => {
@@ -223,9 +226,19 @@ impl Node {
         Some((next.token, request))
     }
 
-    fn record_exit(&mut self, exit: Exit, termination: Termination) -> Termination {
-        self.exit.get_or_insert(exit);
-        termination
+    /// Records the first fault that ends the process, and describes it.
+    fn exit_on(
+        &mut self,
+        thread: Thread,
+        fault: impl Into<ExitReason> + ToString,
+        exception: Option<&'static str>,
+    ) -> Termination {
+        let reason = fault.to_string();
+        self.exit.get_or_insert(Exit {
+            reason: fault.into(),
+            exception,
+        });
+        Termination::Fault { thread, reason }
     }
 
     /// The kind of the first fatal fault.
@@ -315,9 +328,8 @@ impl Node {
             metadata.snapshots.controller_renounced();
         }
         let event = event.map_err(|fault| {
-            let (thread, reason) = (Thread::Controller, fault.to_string());
-            let exit = Exit::new(&fault, exception::for_controller(&fault, &self.rules));
-            self.record_exit(exit, Termination::Fault { thread, reason })
+            let exception = exception::for_controller(&fault, &self.rules);
+            self.exit_on(Thread::Controller, &fault, exception)
         })?;
         if let Some(event) = event {
             observer.on_controller_event(event);
@@ -327,7 +339,7 @@ impl Node {
     }
 
     /// Closes the log once a requested shutdown of raft is complete.
-    fn finish_stop(&mut self, disk: &mut impl Disk) -> Result<(), raft::RaftFault> {
+    fn finish_stop(&mut self, disk: &mut impl Disk) -> Result<(), RaftFault> {
         if self.lifecycle == Lifecycle::Stopping && !self.replica.is_running() {
             self.lifecycle = Lifecycle::Stopped;
             self.replica.close(disk)?;
@@ -359,13 +371,7 @@ impl Node {
         }
         let requests = requests.map_err(|fault| match fault {
             BrokerFault::Disk(disk::DiskError::Crash) => Termination::CrashedAtDisk,
-            fault => self.record_exit(
-                Exit::new(&fault, exception::for_broker(&fault)),
-                Termination::Fault {
-                    thread: Thread::Registration,
-                    reason: fault.to_string(),
-                },
-            ),
+            fault => self.exit_on(Thread::Registration, &fault, exception::for_broker(&fault)),
         })?;
         for (to, number, request) in requests {
             let request = Box::new(request);
@@ -460,19 +466,5 @@ impl MessageQueue for Inbox<'_> {
             return None;
         }
         self.queue.pop_front().map(|(_, inbound)| inbound)
-    }
-}
-
-fn to_termination(fault: raft::RaftFault) -> Termination {
-    match fault {
-        raft::RaftFault::Disk(disk::DiskError::Crash) => Termination::CrashedAtDisk,
-        endless @ raft::RaftFault::EndlessRead { .. } => Termination::Hangs {
-            thread: Thread::Raft,
-            reason: endless.to_string(),
-        },
-        other => Termination::Fault {
-            thread: Thread::Raft,
-            reason: other.to_string(),
-        },
     }
 }

@@ -10,7 +10,6 @@ use records::feature::Capability;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 use releases::Rules;
 
-use crate::external::message_bridge::MessageBridge;
 use crate::external::{ExternalNode, Fault};
 use crate::{
     Broker, Callback, ExitReason, HandledRequest, Lifecycle, Listener, Node, NodeConfig, Payload,
@@ -112,11 +111,11 @@ getters! {
         node => Some(&node.controller()?.faults().last()?.text), node.reported.controller_fault.as_deref()
     }
     /// The listener callbacks made during the last event, in order.
-    callbacks -> &'a [(Listener, Callback)] { node => node.callbacks(), &node.reported.callbacks }
+    callbacks -> &'a [(Listener, Callback)] { node => &node.callbacks, &node.reported.callbacks }
     /// The request that raft handled during the last event.
-    handled_request -> Option<&'a HandledRequest> { node => node.handled_request(), node.bridge.handled.as_ref() }
+    handled_request -> Option<&'a HandledRequest> { node => Some(&node.handled.0.as_ref()?.1), node.bridge.handled.as_ref() }
     /// The distinct APIs and versions of the raft requests received.
-    request_versions -> &'a [(ApiKey, i16)] { node => node.request_versions(), &node.bridge.request_versions }
+    request_versions -> &'a [(ApiKey, i16)] { node => &node.request_versions, &node.bridge.request_versions }
     /// The category of the first fatal fault; `None` if there was none.
     exit_reason -> Option<ExitReason> { node => node.exit_reason(), Some(node.reported.exit?.0) }
     /// The simple class name of the root cause of the first fatal fault, if it is known.
@@ -143,19 +142,13 @@ impl<'a> NodeView<'a> {
     /// An external controller's last stable offset (committed, and outside any open transaction), with the metadata at that offset.
     #[doc(hidden)]
     pub fn reported_stable_state(self) -> Option<(i64, &'a MetadataImage)> {
-        match self {
-            NodeView::Model(_) => None,
-            NodeView::External(node) => node.stable.state_if(false),
-        }
+        self.external()?.stable.state_if(false)
     }
 
     /// Replaces [`Self::reported_stable_state`] while the offset is the end of a loaded snapshot, so that the state lacks its record.
     #[doc(hidden)]
     pub fn reported_state_at_snapshot_end(self) -> Option<(i64, &'a MetadataImage)> {
-        match self {
-            NodeView::Model(_) => None,
-            NodeView::External(node) => node.stable.state_if(true),
-        }
+        self.external()?.stable.state_if(true)
     }
 
     /// The request that a modelled, active controller processed in the last event, with its sender and the sender's number for it.
@@ -170,13 +163,16 @@ impl<'a> NodeView<'a> {
     /// The requests that an external controller has yet to answer, oldest first, each with its token and its sender.
     #[doc(hidden)]
     pub fn open_controller_requests(self) -> impl Iterator<Item = (u64, NodeId, &'a Payload)> {
-        let bridge = match self {
-            NodeView::Model(_) => None,
-            NodeView::External(node) => Some(&node.bridge),
-        };
-        bridge
+        self.external()
             .into_iter()
-            .flat_map(MessageBridge::open_controller_requests)
+            .flat_map(|node| node.bridge.open_controller_requests())
+    }
+
+    fn external(self) -> Option<&'a ExternalNode> {
+        match self {
+            NodeView::Model(_) => None,
+            NodeView::External(node) => Some(node),
+        }
     }
 
     /// Whether the metadata loader has caught up. Just after the controller becomes active, it is still behind.

@@ -1,45 +1,54 @@
 use quorum_controller::{ControllerResponse, RequestError};
-use raft::message::Response;
+use raft::message::{ApiKey, Errors, Response};
 use records::NodeId;
 
-use crate::{Connection, Destination, Payload, RequestId};
+use crate::{Connection, Destination, Payload, RequestId, Sender};
 
-/// The sender of a pending raft request. `Destination::Answer` routes the response back over the request's connection.
+/// The sender of a pending request, and its id for the request.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Requester {
-    pub(crate) node: NodeId,
-    pub(crate) connection: Connection,
-    pub(crate) correlation_id: i32,
-}
-
-impl Requester {
-    pub(crate) fn respond(self, response: Response) -> (Destination, Payload) {
-        let payload = Payload::RaftResponse {
-            correlation_id: self.correlation_id,
-            response,
-        };
-        let (node, connection) = (self.node, self.connection);
-        (Destination::Answer { node, connection }, payload)
-    }
-}
-
-/// The sender of a pending controller request. `request` holds its kind and its correlation id, which [`Payload`] calls `number`.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct ControllerRequester {
+pub(crate) struct Requester<Id> {
     node: NodeId,
     connection: Connection,
-    request: RequestId,
+    request: Id,
 }
 
-impl ControllerRequester {
-    pub(crate) fn new(node: NodeId, connection: Connection, request: RequestId) -> Self {
-        ControllerRequester {
-            node,
-            connection,
+/// The id of a raft request is its correlation id.
+pub(crate) type RaftRequester = Requester<i32>;
+
+/// The id of a controller request holds its kind and its correlation id, which [`Payload`] calls `number`.
+pub(crate) type ControllerRequester = Requester<RequestId>;
+
+impl<Id> Requester<Id> {
+    pub(crate) fn new(sender: Sender<'_>, request: Id) -> Self {
+        Requester {
+            node: sender.node,
+            connection: sender.connection,
             request,
         }
     }
 
+    /// Routes the response back over the request's connection.
+    fn answer(&self) -> Destination {
+        let (node, connection) = (self.node, self.connection);
+        Destination::Answer { node, connection }
+    }
+}
+
+impl RaftRequester {
+    pub(crate) fn respond(self, response: Response) -> (Destination, Payload) {
+        let payload = Payload::RaftResponse {
+            correlation_id: self.request,
+            response,
+        };
+        (self.answer(), payload)
+    }
+
+    pub(crate) fn unsupported_version(self, api: ApiKey) -> (Destination, Payload) {
+        self.respond(Response::failed(api, Errors::UNSUPPORTED_VERSION))
+    }
+}
+
+impl ControllerRequester {
     /// The sender, and its number for the request.
     pub(crate) fn origin(self) -> Option<(NodeId, u32)> {
         match self.request {
@@ -61,7 +70,6 @@ impl ControllerRequester {
             RequestId::Registration(number) => Payload::RegistrationReply { number, outcome },
             RequestId::Raft(_) => return None,
         };
-        let (node, connection) = (self.node, self.connection);
-        Some((Destination::Answer { node, connection }, payload))
+        Some((self.answer(), payload))
     }
 }

@@ -387,20 +387,12 @@ pub fn controller_config(config: &NodeConfig, listener: ListenerId) -> Controlle
         small_appends: config.small_appends().map(|size| size as usize),
         min_insync_replicas: server.min_insync_replicas.unsigned_abs(),
         unstable_feature_versions: config.server().unstable_feature_versions,
-        zk_migration: match server.zookeeper_migration {
-            config::ZookeeperMigration::Disabled => quorum_controller::ZkMigrationConfig::Disabled,
-            config::ZookeeperMigration::Enabled => quorum_controller::ZkMigrationConfig::Enabled,
-        },
+        zk_migration: server.zookeeper_migration,
         session_timeout: Time::from_millis(session_timeout_ms.unsigned_abs().into()),
-        leader_imbalance_check_interval: match server.topics.auto_leader_rebalance {
-            config::LeaderRebalance::Disabled => None,
-            config::LeaderRebalance::Enabled => {
-                let seconds = server.topics.leader_imbalance_check_interval_seconds;
-                Some(Time::from_millis(
-                    seconds.unsigned_abs().saturating_mul(1000),
-                ))
-            }
-        },
+        leader_imbalance_check_interval: server
+            .topics
+            .leader_imbalance_check_interval_seconds
+            .map(|seconds| Time::from_millis(seconds.unsigned_abs().saturating_mul(1000))),
         default_replication_factor: server.topics.default_replication_factor,
         default_partitions: server.topics.num_partitions,
         static_config: server.lines.clone(),

@@ -5,14 +5,11 @@ use image::{Loader, MetadataImage};
 use listener::LeaderAndEpoch;
 use quorum_controller::{Activation, Controller};
 use raft::Replica;
-use raft::message::ApiKey;
 use records::NodeId;
 use releases::{Rules, mutant}; // `mutant!` is true if a test has injected that bug.
 
 use crate::registrar::Registrar;
-use crate::{
-    Broker, Callback, FinalizedFeatures, Lifecycle, Listener, Node, NodeConfig, RegistrationState,
-};
+use crate::{Broker, FinalizedFeatures, Lifecycle, Node, NodeConfig, RegistrationState};
 
 static EMPTY_IMAGE: LazyLock<MetadataImage> = LazyLock::new(MetadataImage::empty);
 
@@ -85,21 +82,6 @@ impl Node {
     /// The number of messages in raft's inbound queue.
     pub fn inbox_length(&self) -> usize {
         self.inbound.len()
-    }
-
-    /// The distinct APIs and versions of the raft requests received, in the order of their first arrival.
-    pub fn request_versions(&self) -> &[(ApiKey, i16)] {
-        &self.request_versions
-    }
-
-    /// The listener callbacks made during the last event, in order.
-    pub fn callbacks(&self) -> &[(Listener, Callback)] {
-        &self.callbacks
-    }
-
-    /// The request that raft handled during the last event.
-    pub fn handled_request(&self) -> Option<&crate::HandledRequest> {
-        self.handled.0.as_ref().map(|(_, request)| request)
     }
 
     /// The first violation of the `RaftClient.Listener` contract in this process.

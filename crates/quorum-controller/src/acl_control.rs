@@ -11,11 +11,13 @@ use records::metadata::{
 };
 use releases::admin::AdminRules;
 
-use crate::api_error::{ApiError, ErrorCode};
+use crate::api_error::ErrorCode;
 use crate::config::ControllerConfig;
 use crate::control_state::acl_content;
 use crate::request::{Acl, AclBinding, AclFilter, ControllerResponse};
-use crate::result::{ControllerResult, OperationResult, api_failure, check_record_limit};
+use crate::result::{
+    ControllerResult, ItemResult, OperationResult, api_failure, check_record_limit, refuse,
+};
 use crate::rng::IdSource;
 use crate::view::View;
 
@@ -39,11 +41,11 @@ pub(crate) enum ClusterNames {
 }
 
 impl ClusterNames {
-    fn check(self, acl: &AclBinding) -> Result<(), ApiError> {
+    fn check(self, acl: &AclBinding) -> ItemResult {
         let has_other_name = acl.resource_type == CLUSTER && acl.resource_name != "kafka-cluster";
         if has_other_name && self == ClusterNames::OnlyKafkaCluster {
             let text = "as a resource, the cluster is always called kafka-cluster";
-            return Err(ApiError::new(ErrorCode::InvalidRequest, text));
+            return refuse(ErrorCode::InvalidRequest, text);
         }
         Ok(())
     }
@@ -117,8 +119,8 @@ fn enum_codes<Text>(acl: &Acl<Text>) -> [i8; 4] {
     ]
 }
 
-fn check_new_acl(view: View<'_>, acl: &AclBinding) -> Result<(), ApiError> {
-    let invalid = |text: &str| Err(ApiError::new(ErrorCode::InvalidRequest, text));
+fn check_new_acl(view: View<'_>, acl: &AclBinding) -> ItemResult {
+    let invalid = |text: &str| refuse(ErrorCode::InvalidRequest, text);
     let rules = AdminRules::of(view.rules.release);
     let acl = normalize_codes(view, acl.clone());
     if enum_codes(&acl).iter().any(|code| *code <= ANY) || acl.pattern_type == MATCH {
@@ -137,10 +139,10 @@ fn check_new_acl(view: View<'_>, acl: &AclBinding) -> Result<(), ApiError> {
     }
     match acl.host.split_once('/') {
         None if acl.host.is_empty() => invalid("the host is empty; `*` means all hosts"),
-        Some(_) if !view.supports(Capability::CidrAcl) => Err(ApiError::new(
+        Some(_) if !view.supports(Capability::CidrAcl) => refuse(
             ErrorCode::UnsupportedVersion,
             "the metadata.version is too old for a CIDR block as host",
-        )),
+        ),
         Some((address, prefix)) if !is_cidr_block(address, prefix) => {
             invalid("the host has a slash, but is not a CIDR block")
         }
@@ -173,10 +175,10 @@ pub(crate) fn delete_acls(view: View<'_>, filters: &[AclFilter]) -> OperationRes
     for filter in filters {
         let filter = normalize_codes(view, filter.clone());
         if enum_codes(&filter).contains(&UNKNOWN) {
-            results.push(Err(ApiError::new(
+            results.push(refuse(
                 ErrorCode::InvalidRequest,
                 "the filter has an unknown code",
-            )));
+            ));
             continue;
         }
         let mut deleted_acls = Vec::new();
@@ -214,20 +216,8 @@ fn existing_acls(view: View<'_>) -> Vec<(Uuid, AclBinding)> {
     let ids = view.state.acl_ids.in_order().into_iter();
     let acls = ids.filter_map(|(id, ())| view.image().acls().get(*id));
     acls.map(|record| {
-        let acl = Acl::new(
-            (
-                record.resource_type,
-                record.resource_name.clone(),
-                record.pattern_type,
-            ),
-            (
-                record.principal.clone(),
-                record.host.clone(),
-                record.operation,
-                record.permission_type,
-            ),
-        );
-        (record.id, normalize_codes(view, acl))
+        let (pattern, entry) = acl_content(record);
+        (record.id, normalize_codes(view, Acl::new(pattern, entry)))
     })
     .collect()
 }

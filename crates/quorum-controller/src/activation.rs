@@ -8,22 +8,22 @@ mod message;
 mod mutants;
 mod plan;
 
+use config::ZookeeperMigration;
 use determinism::Time;
 use image::MetadataImage;
-use image::parts::configs::BROKER;
 use records::feature::{Capability, ELIGIBLE_LEADER_REPLICAS_VERSION, MetadataVersion};
-use records::metadata::{ConfigRecord, VersionedRecord, ZkMigrationStateRecord};
+use records::metadata::VersionedRecord;
 use releases::bootstrap::Rewrite;
 use releases::controller::{
     ElrConfigRecord, EmptyLogTest, OpenTransactionRecords, ZkMigration, ZkStateRecord,
 };
 
 pub(crate) use self::input::ActivationInput;
-use self::plan::{Plan, Transactions, ZkStep};
+use self::plan::{Plan, Transactions};
 use crate::bootstrap::{BootstrapError, BootstrapSource, version_name};
-use crate::config::ZkMigrationConfig;
+use crate::config_control::min_isr_record;
 use crate::result::{Atomicity, ControllerResult};
-use crate::zk_migration;
+use crate::zk_migration::{self, ZkStep};
 
 /// Whether the activation considers the log empty. Kafka releases use different criteria.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -173,8 +173,10 @@ fn abort_open_transaction<'a>(
             version: name,
         }),
         (start, _) => Ok(Plan {
+            version: name,
+            transactions,
             abort: start.is_some(),
-            ..Plan::empty(name, transactions)
+            ..Plan::default()
         }),
     }
 }
@@ -191,10 +193,10 @@ fn initial_zk_state(
         config,
     ) {
         (ZkStateRecord::Never, ..)
-        | (ZkStateRecord::InTransaction, Transactions::Unsupported, ZkMigrationConfig::Disabled) => {
+        | (ZkStateRecord::InTransaction, Transactions::Unsupported, ZookeeperMigration::Disabled) => {
             Ok(ZkStep::default())
         }
-        (ZkStateRecord::InTransaction, Transactions::Unsupported, ZkMigrationConfig::Enabled) => {
+        (ZkStateRecord::InTransaction, Transactions::Unsupported, ZookeeperMigration::Enabled) => {
             let text = format!(
                 "the bootstrap metadata.version {} does not support it",
                 plan.version
@@ -202,15 +204,7 @@ fn initial_zk_state(
             Err(ActivationError::ZkMigration(text))
         }
         (ZkStateRecord::InTransaction, Transactions::Supported, _) => {
-            let (zk_migration_state, text) = zk_migration::initial_state(config);
-            let record = ZkMigrationStateRecord {
-                zk_migration_state,
-                ..Default::default()
-            };
-            Ok(ZkStep {
-                record: Some(VersionedRecord::new(0, record)),
-                messages: vec![text.to_owned()],
-            })
+            Ok(zk_migration::initial_state(config))
         }
     }
 }
@@ -221,16 +215,11 @@ fn next_zk_state(input: &ActivationInput<'_>) -> Result<ZkStep, ActivationError>
     match input.rules.controller.zk_migration {
         ZkMigration::Gone => Ok(ZkStep::default()),
         ZkMigration::Supported => {
-            let context = zk_migration::MigrationContext {
-                config: input.config.zk_migration,
-                features,
-                // In 3.9 there is always a current version.
-                version: input.current_version.unwrap_or(features.minimum_supported),
-                state: input.image.features().zk_migration_state(),
-            };
-            let (record, messages) =
-                zk_migration::continue_migration(&context).map_err(ActivationError::ZkMigration)?;
-            Ok(ZkStep { record, messages })
+            // In 3.9 there is always a current version.
+            let version = input.current_version.unwrap_or(features.minimum_supported);
+            let state = input.image.features().zk_migration_state();
+            zk_migration::continue_migration(input.config.zk_migration, features, version, state)
+                .map_err(ActivationError::ZkMigration)
         }
     }
 }
@@ -243,15 +232,8 @@ fn elr_config(input: &ActivationInput<'_>) -> Option<VersionedRecord> {
         > 0;
     match input.rules.controller.elr_config_record {
         ElrConfigRecord::Never => None,
-        ElrConfigRecord::WhenElrEnabled => is_elr_enabled.then(|| {
-            let record = ConfigRecord {
-                resource_type: BROKER,
-                resource_name: String::new(),
-                name: "min.insync.replicas".to_owned(),
-                value: Some(input.config.min_insync_replicas.to_string()),
-                ..Default::default()
-            };
-            VersionedRecord::new(0, record)
-        }),
+        ElrConfigRecord::WhenElrEnabled => {
+            is_elr_enabled.then(|| min_isr_record("", Some(input.config.min_insync_replicas)))
+        }
     }
 }

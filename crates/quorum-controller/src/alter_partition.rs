@@ -8,26 +8,20 @@ use records::metadata::{MetadataRecord, PartitionRecord, VersionedRecord};
 use records::{NodeId, Uuid};
 use releases::replication::EligibleLeadersAtAssignment;
 
-use crate::api_error::{ApiError, ErrorCode};
-use crate::bootstrap::version_name;
+use crate::api_error::ErrorCode;
 use crate::broker_control::current_registration;
 use crate::broker_partitions::TopicPartition;
-use crate::partition_change::{Election, NO_LEADER_CHANGE, RECOVERING};
+use crate::partition_change::{NO_LEADER_CHANGE, RECOVERING};
 use crate::replication_control::{BrokerTransition, apply_broker_transition, change_partition};
 use crate::request::{
     AlterPartition, AlteredTopic, AssignReplicas, ControllerResponse, IsrChange, PartitionOutcome,
-    PartitionState, RequestError, TopicAddressing,
+    PartitionState, TopicAddressing,
 };
-use crate::result::{ControllerResult, OperationResult, WriteFailure};
-use crate::topic_config::allows_unclean_elections;
+use crate::result::{ControllerResult, ItemResult, OperationResult, WriteFailure, refuse};
 use crate::view::View;
 
 /// The outer error fails the whole request; the inner error fails only this partition.
-type PartitionResult<T> = Result<Result<T, ApiError>, WriteFailure>;
-
-fn refuse<T>(error: ErrorCode, text: &str) -> Result<T, ApiError> {
-    Err(ApiError::new(error, text))
-}
+type PartitionResult<T> = Result<ItemResult<T>, WriteFailure>;
 
 pub(crate) fn alter_partition(view: View<'_>, request: &AlterPartition) -> OperationResult {
     current_registration(view, NodeId(request.broker), request.broker_epoch)?; // Rejects a stale broker epoch.
@@ -75,12 +69,10 @@ fn alter_isr(
         return Ok(Err(error));
     }
     let tp = TopicPartition::new(topic.id(), isr_change.partition);
-    let allows_unclean = allows_unclean_elections(view, topic.name());
+
     let can_be_leader = |broker| view.is_broker_active(broker);
     let record = change_partition(view, tp, &can_be_leader, |change| {
-        if allows_unclean {
-            change.election = Election::Unclean;
-        }
+        change.use_configured_election();
         change.isr = isr_change.isr.iter().map(|(broker, _)| *broker).collect();
         change.recovery_state = isr_change.recovery_state;
     })?;
@@ -114,7 +106,7 @@ fn validate_isr_change(
     request: &AlterPartition,
     partition: &PartitionRecord,
     isr_change: &IsrChange,
-) -> Result<(), ApiError> {
+) -> ItemResult {
     let isr: Vec<i32> = isr_change.isr.iter().map(|(broker, _)| *broker).collect();
     let mut distinct_isr = isr.clone();
     distinct_isr.sort_unstable();
@@ -173,13 +165,10 @@ fn is_eligible_for_isr(view: View<'_>, (broker, epoch): (i32, i64)) -> bool {
 }
 
 pub(crate) fn assign_replicas(view: View<'_>, request: &AssignReplicas) -> OperationResult {
-    if !view.supports(Capability::DirectoryAssignment) {
-        let version = version_name(view.rules.features, view.require_metadata_version()?);
-        return Err(WriteFailure::Refused(RequestError::UnsupportedVersion {
-            version,
-            what: "assign replicas to directories",
-        }));
-    }
+    view.require(
+        Capability::DirectoryAssignment,
+        "assign replicas to directories",
+    )?;
     let broker = NodeId(request.broker);
     current_registration(view, broker, request.broker_epoch)?; // Rejects a stale broker epoch.
     let mut records = Vec::new();

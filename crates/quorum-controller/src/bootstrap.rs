@@ -81,7 +81,6 @@ pub struct LegacyBootstrap {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BootstrapMetadata {
     records: Arc<[VersionedRecord]>,
-    metadata_version_level: i16,
     source: BootstrapSource,
 }
 
@@ -180,11 +179,7 @@ impl BootstrapMetadata {
 
     fn from_version(version: MetadataVersion, source: BootstrapSource) -> Self {
         let records = Arc::from([feature_record(METADATA_VERSION, version.0)]);
-        BootstrapMetadata {
-            records,
-            metadata_version_level: version.0,
-            source,
-        }
+        BootstrapMetadata { records, source }
     }
 
     /// Creates the bootstrap metadata. Fails unless `records` contain a metadata.version; if there are several, the last one applies.
@@ -192,17 +187,16 @@ impl BootstrapMetadata {
         records: Vec<VersionedRecord>,
         source: BootstrapSource,
     ) -> Result<Self, BootstrapError> {
-        match last_feature_level(&records, METADATA_VERSION) {
-            Some(level) => Ok(BootstrapMetadata {
-                records: records.into(),
-                metadata_version_level: level,
-                source,
-            }),
-            None => Err(BootstrapError::NoMetadataVersion {
+        if last_feature_level(&records, METADATA_VERSION).is_none() {
+            return Err(BootstrapError::NoMetadataVersion {
                 source_name: source.description(),
                 records: records.len(),
-            }),
+            });
         }
+        Ok(BootstrapMetadata {
+            records: records.into(),
+            source,
+        })
     }
 
     /// Fails if no file has supplied these records, and the release does not bootstrap without one.
@@ -237,7 +231,7 @@ impl BootstrapMetadata {
         &self,
         features: &FeatureTable,
     ) -> Result<MetadataVersion, BootstrapError> {
-        known_version(features, self.metadata_version_level).map_err(|reason| {
+        known_version(features, self.feature_level(METADATA_VERSION)).map_err(|reason| {
             BootstrapError::UnknownLevel {
                 source_name: self.source.description(),
                 reason,

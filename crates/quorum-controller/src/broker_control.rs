@@ -3,8 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use config::ZookeeperMigration;
 use determinism::Time;
-use records::feature::{Capability, KRAFT_VERSION, METADATA_VERSION, VersionRange};
+use records::feature::{Capability, KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::{
     BrokerEndpoint, BrokerFeature, BrokerRegistrationChangeRecord, ProducerIdsRecord, RecordKind,
     RegisterBrokerRecord, VersionedRecord,
@@ -14,7 +15,6 @@ use releases::mutant; // `mutant!` is true if a test has injected that bug.
 use releases::replication::{BrokerRegistration as RegistrationRule, NewIncarnation};
 
 use crate::api_error::ErrorCode;
-use crate::config::ZkMigrationConfig;
 use crate::heartbeats::{BrokerState, HeartbeatFlags, Heartbeats};
 use crate::replication_control::{
     begin_controlled_shutdown, fence_broker, handle_broker_restart, handle_offline_directories,
@@ -28,7 +28,7 @@ use crate::result::{
     ControllerResult, MoreWork, OperationResult, WriteFailure, api_failure, check_record_limit,
 };
 use crate::sessions::BrokerIdAndEpoch;
-use crate::view::View;
+use crate::view::{DISABLED, View};
 
 /// Source: `ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE`.
 const PRODUCER_IDS_PER_BLOCK: i32 = 1000;
@@ -49,9 +49,9 @@ pub(crate) fn register_broker(
     }
     let supports_directories = view.supports(Capability::DirectoryAssignment);
     if supports_directories {
-        check_directories(view, registration).map_err(WriteFailure::Refused)?;
+        check_directories(view, registration)?;
     }
-    check_features(view, registration, version.0, kraft_version).map_err(WriteFailure::Refused)?;
+    check_features(view, registration, version.0, kraft_version)?;
     let mut record = registration_record(registration);
     if supports_directories {
         record.log_dirs.clone_from(&registration.log_dirs);
@@ -119,8 +119,8 @@ pub(crate) fn refuse_foreign(
     }
     // Up to 3.9, Kafka can accept the broker during a migration (`zkRegistrationAllowed` in `3.9:…/ClusterControlManager.java`).
     let text = match view.config.zk_migration {
-        ZkMigrationConfig::Disabled => "no migration from ZooKeeper is enabled",
-        ZkMigrationConfig::Enabled => "the model has no brokers that migrate from ZooKeeper",
+        ZookeeperMigration::Disabled => "no migration from ZooKeeper is enabled",
+        ZookeeperMigration::Enabled => "the model has no brokers that migrate from ZooKeeper",
     };
     Err(api_failure(ErrorCode::BrokerIdNotRegistered, text))
 }
@@ -220,7 +220,7 @@ fn check_features(
         if !must_be_supported {
             continue;
         }
-        let range = supported.map_or(VersionRange { min: 0, max: 0 }, |(_, range)| *range);
+        let range = supported.map_or(DISABLED, |(_, range)| *range);
         if !range.contains(level) {
             return Err(RequestError::UnsupportedVersion {
                 version: level.to_string(),

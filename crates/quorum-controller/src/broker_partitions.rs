@@ -56,8 +56,9 @@ pub(crate) enum Leader {
 }
 
 /// The index does not contain the entry that should be removed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct MissingEntry {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("broker {broker} does not count as a replica of partition {} of topic {}", tp.partition, tp.topic)]
+pub struct MissingEntry {
     pub(crate) broker: i32,
     pub(crate) tp: TopicPartition,
 }
@@ -267,25 +268,22 @@ mod tests {
 
     use super::*;
 
-    fn topic(number: u8) -> Uuid {
-        Uuid::from_bytes([number; 16])
+    fn isr_of(replicas: &[i32], leader: i32) -> IndexedReplicas<'_> {
+        IndexedReplicas {
+            replicas,
+            leader: Leader::Id(leader),
+        }
     }
 
     fn tp(topic_number: u8, partition: i32) -> TopicPartition {
-        TopicPartition::new(topic(topic_number), partition)
+        TopicPartition::new(Uuid::from_bytes([topic_number; 16]), partition)
     }
 
     #[test]
     fn a_leaderless_partition_is_indexed_under_no_leader() {
         let mut index = BrokerPartitions::default();
-        let with_leader = IndexedReplicas {
-            replicas: &[12, 11],
-            leader: Leader::Id(12),
-        };
-        let leaderless = IndexedReplicas {
-            replicas: &[11],
-            leader: Leader::Id(NO_LEADER),
-        };
+        let with_leader = isr_of(&[12, 11], 12);
+        let leaderless = isr_of(&[11], NO_LEADER);
         index
             .update(tp(1, 0), IndexedReplicas::NONE, with_leader)
             .unwrap();
@@ -357,11 +355,8 @@ mod tests {
             for (topic_number, partition, isr, leader_position) in steps {
                 let leader = isr.get(leader_position).copied().unwrap_or(NO_LEADER);
                 let before = model.insert((topic_number, partition), (isr.clone(), leader));
-                let old = before.as_ref().map_or(IndexedReplicas::NONE, |(isr, leader)| IndexedReplicas {
-                    replicas: isr,
-                    leader: Leader::Id(*leader),
-                });
-                let new = IndexedReplicas { replicas: &isr, leader: Leader::Id(leader) };
+                let old = before.as_ref().map_or(IndexedReplicas::NONE, |(isr, leader)| isr_of(isr, *leader));
+                let new = isr_of(&isr, leader);
                 index.update(tp(topic_number, partition), old, new).unwrap();
                 assert_matches_model(&index, &model);
             }

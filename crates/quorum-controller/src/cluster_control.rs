@@ -19,14 +19,7 @@ pub(crate) fn register_controller(
     view: View<'_>,
     registration: &ControllerRegistration,
 ) -> Result<ControllerResult, WriteFailure> {
-    let features = view.rules.features;
-    let version = view.require_metadata_version()?;
-    if !features.supports(version, Capability::ControllerRegistration) {
-        return Err(WriteFailure::Refused(RequestError::UnsupportedVersion {
-            version: version_name(features, version),
-            what: "register controllers",
-        }));
-    }
+    view.require(Capability::ControllerRegistration, "register controllers")?;
     let zk_migration_ready = match view.rules.controller.zk_migration {
         ZkMigration::Supported => registration.zk_migration_ready,
         ZkMigration::Gone => false, // The release has no ZooKeeper support.
@@ -82,18 +75,16 @@ pub(crate) fn unregister_controller(
     view: View<'_>,
     controller: NodeId,
 ) -> Result<ControllerResult, WriteFailure> {
-    let features = view.rules.features;
-    let refuse = |error| Err(WriteFailure::Refused(error));
     if controller == view.config.node_id {
         let reason = "the active controller cannot unregister itself".to_owned();
-        return refuse(RequestError::InvalidRequest { reason });
+        return Err(RequestError::InvalidRequest { reason }.into());
     }
-    let version = view.require_metadata_version()?;
-    if !features.supports(version, Capability::ControllerUnregistration) {
-        return Err(unsupported_unregistration(view, version));
-    }
+    view.require(
+        Capability::ControllerUnregistration,
+        "unregister controllers",
+    )?;
     if view.image().cluster().controller(controller).is_none() {
-        return refuse(RequestError::ControllerIdNotRegistered { controller });
+        return Err(RequestError::ControllerIdNotRegistered { controller }.into());
     }
     let record = UnregisterControllerRecord {
         controller_id: controller.0,

@@ -2,19 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use config::ZookeeperMigration;
 use determinism::Time;
 use image::FaultPolicy;
 use listener::ListenerId;
 use records::NodeId;
 use records::feature::UnstableFeatureVersions;
-
-/// Whether `zookeeper.metadata.migration.enable` is set (Kafka 3.9).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum ZkMigrationConfig {
-    #[default]
-    Disabled,
-    Enabled,
-}
 
 /// Which periodic tasks an active controller runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -46,7 +39,7 @@ pub struct ControllerConfig {
     /// `unstable.feature.versions.enable`.
     pub unstable_feature_versions: UnstableFeatureVersions,
     /// `zookeeper.metadata.migration.enable`.
-    pub zk_migration: ZkMigrationConfig,
+    pub zk_migration: ZookeeperMigration,
     pub background_work: BackgroundWork,
     /// Whether a [`crate::FatalFault`] halts the controller. In a Kafka server, the process exits. In Kafka's own tests, the fault handler
     /// only records the fault, and the controller's thread continues.
@@ -77,7 +70,7 @@ impl ControllerConfig {
             small_appends: None,
             min_insync_replicas: 1,
             unstable_feature_versions: UnstableFeatureVersions::Disabled,
-            zk_migration: ZkMigrationConfig::Disabled,
+            zk_migration: ZookeeperMigration::Disabled,
             background_work: BackgroundWork::default(),
             fatal_faults: FaultPolicy::Fatal,
             session_timeout: Time::from_millis(9000),

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use config::{is_metadata_version, java_trim, parse_java_integer};
+use config::{MIN_ISR, is_metadata_version, java_trim, parse_java_integer};
 use determinism::java::HashTable;
 use records::NodeId;
 use records::digest_text::Text as _;
@@ -13,20 +13,20 @@ use releases::definitions::{self, Definitions, ValueKind};
 use releases::replication::{ConfigurableNodes, CordonedLogDirs, LongConfigValues};
 use releases::topic_configs::{ConfigKind, TopicConfig};
 
-use crate::api_error::{ApiError, ErrorCode};
-use crate::java_map::JavaMap;
+use crate::api_error::ErrorCode;
+use crate::java_map::in_map_order;
 use crate::request::{
     AlterConfigs, ConfigChange, ConfigForm, ConfigOperation, ConfigResource, ControllerResponse,
     ResourceKind, SetConfigs,
 };
 use crate::result::{
-    ControllerResult, OperationResult, WriteFailure, check_record_limit, without_duplicates,
+    ControllerResult, ItemResult, OperationResult, WriteFailure, check_record_limit, refuse,
+    without_duplicates,
 };
 use crate::tiered_storage;
 use crate::topic_config::{check_topic_name, is_valid_config, new_or_static_value};
 use crate::view::View;
 
-const MIN_ISR: &str = "min.insync.replicas";
 const CORDONED_LOG_DIRS: &str = "cordoned.log.dirs";
 /// `Short.MAX_VALUE`
 const MAX_VALUE_LENGTH: usize = 32_767;
@@ -82,20 +82,20 @@ fn new_values<'a>(
     view: View<'_>,
     resource: &ConfigResource,
     changes: &'a [ConfigChange],
-) -> Result<Result<NewValues<'a>, ApiError>, WriteFailure> {
-    let changes = JavaMap::from_entries(
+) -> Result<ItemResult<NewValues<'a>>, WriteFailure> {
+    let changes = in_map_order(
         HashTable::new(),
         changes.iter().map(|change| (change.name.as_str(), change)),
     );
     let mut values = Vec::new();
-    for (key, change) in changes.into_ordered() {
+    for (key, change) in changes {
         let value = match change.operation {
             ConfigOperation::Set => change.value.clone(),
             ConfigOperation::Delete => None,
             operation => {
                 let Some(default) = list_default(view, resource.kind, key) else {
                     let text = format!("{key} is not a list; set or delete it");
-                    return Ok(Err(ApiError::new(ErrorCode::InvalidConfig, text)));
+                    return Ok(refuse(ErrorCode::InvalidConfig, text));
                 };
                 // For a missing operand, Kafka throws a `NullPointerException`.
                 let operand = change.value.as_deref().ok_or_else(|| {
@@ -165,15 +165,12 @@ pub(crate) fn new_topic_records(
     view: View<'_>,
     name: &str,
     configs: &[(String, Option<String>)],
-) -> Result<Vec<VersionedRecord>, ApiError> {
+) -> ItemResult<Vec<VersionedRecord>> {
     if configs.is_empty() {
         return Ok(Vec::new());
     }
     if let Some((key, _)) = configs.iter().find(|(_, value)| value.is_none()) {
-        return Err(ApiError::new(
-            ErrorCode::InvalidConfig,
-            format!("{key} has no value"),
-        ));
+        return refuse(ErrorCode::InvalidConfig, format!("{key} has no value"));
     }
     let resource = ConfigResource {
         kind: ResourceKind::Topic,
@@ -182,7 +179,7 @@ pub(crate) fn new_topic_records(
     let values = configs
         .iter()
         .map(|(key, value)| (key.as_str(), value.clone()));
-    let values = JavaMap::from_entries(HashTable::new(), values).into_ordered();
+    let values = in_map_order(HashTable::new(), values);
     let mut records = config_records(view, &resource, &values)?;
     records.extend(clear_elr_records(view, &records));
     Ok(records)
@@ -192,11 +189,11 @@ fn records_for_existing_resource(
     view: View<'_>,
     resource: &ConfigResource,
     values: &NewValues<'_>,
-) -> Result<Vec<VersionedRecord>, ApiError> {
+) -> ItemResult<Vec<VersionedRecord>> {
     let records = config_records(view, resource, values)?;
     if resource.kind == ResourceKind::Topic && !view.is_name_taken(&resource.name) {
         let text = format!("there is no topic {}", resource.name);
-        return Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, text));
+        return refuse(ErrorCode::UnknownTopicOrPartition, text);
     }
     Ok(records)
 }
@@ -205,7 +202,7 @@ fn config_records(
     view: View<'_>,
     resource: &ConfigResource,
     values: &NewValues<'_>,
-) -> Result<Vec<VersionedRecord>, ApiError> {
+) -> ItemResult<Vec<VersionedRecord>> {
     let ConfigResource { kind, name } = resource;
     let resource_type = *kind as i8;
     let configs = view.image().configs();
@@ -240,8 +237,8 @@ fn check_value(
     resource: &ConfigResource,
     key: &str,
     value: Option<&str>,
-) -> Result<(), ApiError> {
-    let invalid = |text: &str| Err(ApiError::new(ErrorCode::InvalidConfig, text));
+) -> ItemResult {
+    let invalid = |text: &str| refuse(ErrorCode::InvalidConfig, text);
     let is_broker_resource = resource.kind == ResourceKind::Broker;
     if is_broker_resource && key == MIN_ISR && !resource.name.is_empty() && view.is_elr_enabled() {
         return invalid("one node cannot have its own while eligible leaders are enabled");
@@ -290,8 +287,7 @@ fn check_resource(
     view: View<'_>,
     resource: &ConfigResource,
     new_configs: &BTreeMap<&str, &str>,
-) -> Result<(), ApiError> {
-    let refuse = |error, text: String| Err(ApiError::new(error, text));
+) -> ItemResult {
     let name = &resource.name;
     match resource.kind {
         ResourceKind::Unknown | ResourceKind::BrokerLogger => refuse(
@@ -300,7 +296,7 @@ fn check_resource(
         ),
         ResourceKind::Topic if name.is_empty() => refuse(
             ErrorCode::InvalidRequest,
-            "there is no configuration of all topics".to_owned(),
+            "there is no configuration of all topics",
         ),
         ResourceKind::Topic => {
             check_topic_name(name)?;
@@ -322,9 +318,9 @@ fn check_resource(
     }
 }
 
-fn check_topic_configs(view: View<'_>, new_configs: &BTreeMap<&str, &str>) -> Result<(), ApiError> {
+fn check_topic_configs(view: View<'_>, new_configs: &BTreeMap<&str, &str>) -> ItemResult {
     let release = view.rules.release;
-    let invalid = |text: String| Err(ApiError::new(ErrorCode::InvalidConfig, text));
+    let invalid = |text: String| refuse(ErrorCode::InvalidConfig, text);
     for (name, value) in new_configs {
         let Some(config) = TopicConfig::named_in(release, name) else {
             return invalid(format!("topics have no configuration {name}"));
@@ -386,26 +382,14 @@ fn is_known_node(view: View<'_>, id: NodeId) -> bool {
 /// and remove per-node overrides.
 pub(crate) fn elr_safety_records(view: View<'_>) -> Result<Vec<VersionedRecord>, WriteFailure> {
     let broker_type = ResourceKind::Broker as i8;
-    let config = |name: &str, value: Option<String>| {
-        let record = ConfigRecord {
-            resource_type: broker_type,
-            resource_name: name.to_owned(),
-            name: MIN_ISR.to_owned(),
-            value,
-            ..Default::default()
-        };
-        VersionedRecord::new(0, record)
-    };
+
     let configs = view.image().configs();
     let mut records = Vec::new();
     let overwrites = releases::mutant!(view.rules, UpgradeResetsMinIsr) && !view.is_elr_enabled();
     if (overwrites || configs.get(broker_type, "", MIN_ISR).is_none())
         && !releases::mutant!(view.rules, UpgradeWithoutMinIsr)
     {
-        records.push(config(
-            "",
-            Some(view.config.min_insync_replicas.to_string()),
-        ));
+        records.push(min_isr_record("", Some(view.config.min_insync_replicas)));
     }
     for (id, ()) in view.state.configured_nodes.in_order() {
         let name = id.to_string();
@@ -416,7 +400,7 @@ pub(crate) fn elr_safety_records(view: View<'_>) -> Result<Vec<VersionedRecord>,
             return Err(WriteFailure::Unexpected(text));
         }
         if overrides.any(|(config, _)| config == MIN_ISR) {
-            records.push(config(&name, None));
+            records.push(min_isr_record(&name, None));
         }
     }
     Ok(records)
@@ -429,6 +413,18 @@ fn only_removes_directories(current: Option<&str>, value: &str) -> bool {
     }
     let current = current.map_or_default(parts);
     value.trim().is_empty() || parts(value).iter().all(|part| current.contains(part))
+}
+
+/// Sets or deletes `min.insync.replicas` of a node, or of the cluster if `node` is empty.
+pub(crate) fn min_isr_record(node: &str, value: Option<u32>) -> VersionedRecord {
+    let record = ConfigRecord {
+        resource_type: ResourceKind::Broker as i8,
+        resource_name: node.to_owned(),
+        name: MIN_ISR.to_owned(),
+        value: value.map(|value| value.to_string()),
+        ..Default::default()
+    };
+    VersionedRecord::new(0, record)
 }
 
 #[cfg(test)]

@@ -398,17 +398,21 @@ impl Revert for ControlState {
 }
 
 /// An ACL without its id: resource type, resource name, pattern type, principal, host, operation, permission type.
-pub(crate) type AclContent = (i8, String, i8, String, String, i8, i8);
+pub(crate) type AclContent = ((i8, String, i8), (String, String, i8, i8));
 
 pub(crate) fn acl_content(entry: &AccessControlEntryRecord) -> AclContent {
     (
-        entry.resource_type,
-        entry.resource_name.clone(),
-        entry.pattern_type,
-        entry.principal.clone(),
-        entry.host.clone(),
-        entry.operation,
-        entry.permission_type,
+        (
+            entry.resource_type,
+            entry.resource_name.clone(),
+            entry.pattern_type,
+        ),
+        (
+            entry.principal.clone(),
+            entry.host.clone(),
+            entry.operation,
+            entry.permission_type,
+        ),
     )
 }
 

@@ -10,7 +10,8 @@ use crate::partition_change::Election;
 use crate::replication_control::change_partition;
 use crate::request::{ControllerResponse, ElectLeaders, ElectionKind, PartitionOutcome};
 use crate::result::{
-    ControllerResult, MoreWork, OperationResult, WriteFailure, check_record_limit,
+    ControllerResult, ItemResult, MoreWork, OperationResult, WriteFailure, check_record_limit,
+    refuse,
 };
 use crate::topic_config::allows_unclean_elections;
 use crate::view::View;
@@ -100,8 +101,7 @@ fn elect_leader(
     topic: &str,
     partition: i32,
     kind: ElectionKind,
-) -> Result<Result<VersionedRecord, ApiError>, WriteFailure> {
-    let refuse = |error, text: &str| Ok(Err(ApiError::new(error, text)));
+) -> Result<ItemResult<VersionedRecord>, WriteFailure> {
     let (tp, current) = match view.find_partition(topic, partition) {
         Ok(entry) => entry,
         Err(error) => return Ok(Err(error)),
@@ -111,12 +111,13 @@ fn elect_leader(
         ElectionKind::Unclean => (Election::Unclean, ErrorCode::EligibleLeadersNotAvailable),
     };
     if !is_election_needed(current, kind) {
-        return refuse(ErrorCode::ElectionNotNeeded, "no election is needed");
+        return Ok(refuse(
+            ErrorCode::ElectionNotNeeded,
+            "no election is needed",
+        ));
     }
-    match elect(view, tp, election)? {
-        Some(record) => Ok(Ok(record)),
-        None => refuse(unavailable_error, "nobody can be elected"),
-    }
+    let record = elect(view, tp, election)?;
+    Ok(record.ok_or_else(|| ApiError::new(unavailable_error, "nobody can be elected")))
 }
 
 /// Runs an election for one partition. Returns the change record, or `None` if the partition does not change.

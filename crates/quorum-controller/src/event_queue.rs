@@ -13,7 +13,6 @@ use determinism::Time;
 pub struct EventQueue<T, E> {
     waiting: VecDeque<(Time, E)>,
     deferred: BTreeMap<Deadline, (T, E)>,
-    deadlines: BTreeMap<T, Deadline>,
     closed: bool,
 }
 
@@ -25,21 +24,20 @@ impl<T, E> Default for EventQueue<T, E> {
         EventQueue {
             waiting: VecDeque::new(),
             deferred: BTreeMap::new(),
-            deadlines: BTreeMap::new(),
             closed: false,
         }
     }
 }
 
-/// The queue is shutting down and accepts no events. Contains the refused event.
+/// The queue is shutting down and accepts no events.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Rejected<E>(pub E);
+pub struct Rejected;
 
 impl<T: Ord + Copy, E> EventQueue<T, E> {
     /// Adds an event at the end.
-    pub fn append(&mut self, now: Time, event: E) -> Result<(), Rejected<E>> {
+    pub fn append(&mut self, now: Time, event: E) -> Result<(), Rejected> {
         if self.closed {
-            return Err(Rejected(event));
+            return Err(Rejected);
         }
         self.waiting.push_back((now, event));
         Ok(())
@@ -51,9 +49,9 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
     }
 
     /// Adds an event at the front, so that it runs before all waiting events.
-    pub fn prepend(&mut self, now: Time, event: E) -> Result<(), Rejected<E>> {
+    pub fn prepend(&mut self, now: Time, event: E) -> Result<(), Rejected> {
         if self.closed {
-            return Err(Rejected(event));
+            return Err(Rejected);
         }
         self.waiting.push_front((now, event));
         Ok(())
@@ -66,9 +64,7 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
         }
         let requested_slot = (deadline, 0);
         let mut slot = self
-            .deadlines
-            .get(&tag)
-            .copied()
+            .deadline_of(tag)
             .unwrap_or(requested_slot)
             .min(requested_slot);
         self.cancel(tag);
@@ -76,19 +72,21 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
             slot.1 += 1;
         }
         self.deferred.insert(slot, (tag, event));
-        self.deadlines.insert(tag, slot);
     }
 
     /// Cancels a deferred event.
     pub fn cancel(&mut self, tag: T) {
-        if let Some(deadline) = self.deadlines.remove(&tag) {
-            self.deferred.remove(&deadline);
-        }
+        self.deferred.retain(|_, (other, _)| *other != tag);
     }
 
     /// Whether there is a deferred event with this tag.
     pub fn is_scheduled(&self, tag: T) -> bool {
-        self.deadlines.contains_key(&tag)
+        self.deadline_of(tag).is_some()
+    }
+
+    fn deadline_of(&self, tag: T) -> Option<Deadline> {
+        let mut deferred = self.deferred.iter();
+        deferred.find_map(|(deadline, (other, _))| (*other == tag).then_some(*deadline))
     }
 
     /// The time of the next event: the time at which the first waiting event was added, or the earliest deadline.
@@ -108,9 +106,7 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
         if let Some(first) = self.deferred.first_entry()
             && *first.key() <= (now, 0)
         {
-            let (tag, event) = first.remove();
-            self.deadlines.remove(&tag);
-            return Some(event);
+            return Some(first.remove().1);
         }
         self.waiting.pop_front().map(|(_, event)| event)
     }
@@ -119,17 +115,6 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
     pub fn begin_shutdown(&mut self) {
         self.closed = true;
         self.deferred.clear();
-        self.deadlines.clear();
-    }
-
-    /// Number of waiting events, without deferred ones.
-    pub fn len(&self) -> usize {
-        self.waiting.len()
-    }
-
-    /// Whether there are no waiting events.
-    pub fn is_empty(&self) -> bool {
-        self.waiting.is_empty()
     }
 }
 
@@ -181,7 +166,7 @@ mod tests {
         queue.append(at(1), "in line").unwrap();
         queue.schedule(0, at(1), "deferred");
         queue.begin_shutdown();
-        assert_eq!(queue.append(at(2), "new"), Err(Rejected("new")));
+        assert_eq!(queue.append(at(2), "new"), Err(Rejected));
         assert_eq!(queue.pop(at(2)), Some("in line"));
         assert_eq!(queue.pop(at(2)), None);
     }

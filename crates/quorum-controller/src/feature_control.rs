@@ -26,19 +26,6 @@ use crate::result::{ControllerResult, RequestResult, WriteFailure};
 use crate::view::{DISABLED, View};
 use crate::zk_migration;
 
-enum UpdateError {
-    /// The response contains this error for the feature.
-    Refused(RequestError),
-    /// The whole request fails.
-    Failed(WriteFailure),
-}
-
-impl From<RequestError> for UpdateError {
-    fn from(error: RequestError) -> Self {
-        UpdateError::Refused(error)
-    }
-}
-
 fn refuse(update: &FeatureUpdate, reason: impl Into<String>) -> RequestError {
     RequestError::InvalidUpdateVersion {
         feature: update.feature.clone(),
@@ -55,13 +42,7 @@ pub(crate) fn update_features(
     raft: &mut impl RaftClient,
 ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
     let version = view.require_metadata_version()?;
-    let mut proposed_levels: BTreeMap<String, i16> = view
-        .image()
-        .features()
-        .levels()
-        .map(|(name, level)| (name.to_owned(), level))
-        .collect();
-    proposed_levels.insert(METADATA_VERSION.to_owned(), version.0);
+    let mut proposed_levels = view.image().features().levels_with(Some(version));
     let updates = in_java_map_order(&request.updates);
     for update in &updates {
         proposed_levels.insert(update.feature.clone(), update.level);
@@ -97,8 +78,9 @@ pub(crate) fn update_features(
                 records.extend(record);
                 Ok(())
             }
-            Err(UpdateError::Refused(error)) => Err(error),
-            Err(UpdateError::Failed(failure)) => return Err(failure),
+            // A refusal concerns one feature. Any other failure fails the whole request.
+            Err(WriteFailure::Refused(error)) => Err(error),
+            Err(failure) => return Err(failure),
         };
         match (view.rules.controller.feature_updates, result) {
             (FeatureUpdates::AllOrNothing, Err(error)) => {
@@ -144,10 +126,8 @@ fn update_feature(
     proposed_levels: &BTreeMap<String, i16>,
     execution: Execution,
     raft: &mut impl RaftClient,
-) -> Result<Option<VersionedRecord>, UpdateError> {
-    let version = view
-        .require_metadata_version()
-        .map_err(UpdateError::Failed)?;
+) -> Result<Option<VersionedRecord>, WriteFailure> {
+    let version = view.require_metadata_version()?;
     if update.upgrade_type == UpgradeType::Unknown {
         return Err(refuse(update, "there is no such upgrade type").into());
     }
@@ -344,7 +324,7 @@ fn update_kraft_version(
     current: i16,
     execution: Execution,
     raft: &mut impl RaftClient,
-) -> Result<Option<VersionedRecord>, UpdateError> {
+) -> Result<Option<VersionedRecord>, WriteFailure> {
     if update.upgrade_type == UpgradeType::Upgrade {
         let mode = match execution {
             Execution::Apply => UpgradeMode::Apply,
@@ -353,10 +333,8 @@ fn update_kraft_version(
         let result = raft.upgrade_kraft_version(now, epoch, update.level, mode);
         result.map_err(|error| match error {
             // These two errors fail the whole request, and make the controller renounce leadership.
-            UpgradeError::NotLeader { .. } => UpdateError::Failed(WriteFailure::NotLeader),
-            UpgradeError::IllegalState { .. } => {
-                UpdateError::Failed(WriteFailure::Unexpected(error.to_string()))
-            }
+            UpgradeError::NotLeader { .. } => WriteFailure::NotLeader,
+            UpgradeError::IllegalState { .. } => WriteFailure::Unexpected(error.to_string()),
             UpgradeError::Unsupported
             | UpgradeError::FutureEpoch { .. }
             | UpgradeError::Invalid { .. } => refuse(update, error.to_string()).into(),

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use determinism::Time;
 use records::NodeId;
 use releases::ReplicationRules;
-use releases::replication::{KeyHash, SessionTracking, SessionsAtActivation};
+use releases::replication::{SessionTracking, SessionsAtActivation};
 
 use crate::sessions::{BrokerIdAndEpoch, HeartbeatTimes, UnfencedList};
 
@@ -84,11 +84,7 @@ impl Heartbeats {
                 Sessions::Unfenced(UnfencedList::new(session_timeout))
             }
             SessionTracking::HeartbeatTimes => {
-                let hash: fn(BrokerIdAndEpoch) -> i32 = match rules.session_hash {
-                    KeyHash::ObjectsHash => BrokerIdAndEpoch::java_objects_hash,
-                    KeyHash::RecordHash => BrokerIdAndEpoch::java_record_hash,
-                };
-                Sessions::Heartbeats(HeartbeatTimes::new(session_timeout, hash))
+                Sessions::Heartbeats(HeartbeatTimes::new(session_timeout, rules.session_hash))
             }
         };
         Heartbeats {

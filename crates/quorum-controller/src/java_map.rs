@@ -21,18 +21,6 @@ impl<'a, V> JavaMap<'a, V> {
         }
     }
 
-    /// Builds a map from `entries`. If a key occurs more than once, its last value wins.
-    pub(crate) fn from_entries(
-        table: HashTable,
-        entries: impl IntoIterator<Item = (&'a str, V)>,
-    ) -> Self {
-        let mut map = Self::new(table);
-        for (key, value) in entries {
-            map.insert(key, value);
-        }
-        map
-    }
-
     pub(crate) fn insert(&mut self, key: &'a str, value: V) {
         let sequence = self
             .entries
@@ -62,4 +50,16 @@ impl<'a, V> JavaMap<'a, V> {
             .map(|(key, (_, value))| (key, value))
             .collect()
     }
+}
+
+/// The iteration order of a map into which `entries` are inserted one by one. A repeated key keeps its last value.
+pub(crate) fn in_map_order<'a, V>(
+    table: HashTable,
+    entries: impl IntoIterator<Item = (&'a str, V)>,
+) -> Vec<(&'a str, V)> {
+    let mut map = JavaMap::new(table);
+    for (key, value) in entries {
+        map.insert(key, value);
+    }
+    map.into_ordered()
 }

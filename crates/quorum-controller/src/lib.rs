@@ -93,16 +93,17 @@ mod topic_control;
 mod view;
 mod zk_migration;
 
+pub use ::config::ZookeeperMigration as ZkMigrationConfig;
 pub use activation::{Activation, ActivationError, LogContent};
 pub use api_error::{ApiError, ErrorCode};
 pub use bootstrap::{BootstrapError, BootstrapMetadata, BootstrapSource, LegacyBootstrap};
-pub use config::{BackgroundWork, ControllerConfig, ZkMigrationConfig};
+pub use config::{BackgroundWork, ControllerConfig};
 pub use control_state::ControlState;
 pub use controller::{Controller, EventKind, ProcessedRequest};
 pub use fault::{CheckpointError, FatalFault, NonFatalFault};
 pub use periodic_task::PeriodicTask;
 pub use protocol::{api_error, controller as request};
-pub use registration_manager::{RegistrationConfig, RegistrationManager};
+pub use registration_manager::{RegistrationConfig, RegistrationManager, advertised_features};
 pub use replay_error::ReplayError;
 pub use request::{
     BrokerHeartbeat, BrokerRegistration, ConfigResource, ControllerRegistration, ControllerRequest,

@@ -3,13 +3,16 @@
 
 use determinism::java::HashTable;
 use records::Uuid;
-use records::metadata::{PartitionChangeRecord, PartitionRecord, VersionedRecord};
-use releases::ReplicationRules;
+use records::feature::{Capability, MetadataVersion};
+use records::metadata::{PartitionChangeRecord, PartitionRecord, RecordKind, VersionedRecord};
 use releases::replication::{IsrShrinkEpoch, LastKnownLeader, LastKnownLeaderNote};
 
-use crate::broker_partitions::{NO_LEADER, TopicPartition};
+use crate::broker_partitions::NO_LEADER;
 use crate::control_state::elr;
 use crate::reassignment::{Reassignment, is_subset};
+use crate::result::WriteFailure;
+use crate::topic_config::{allows_unclean_elections, min_isr};
+use crate::view::View;
 
 /// Value of `leader` in a record that does not change the leader.
 pub(crate) const NO_LEADER_CHANGE: i32 = -2;
@@ -17,6 +20,9 @@ pub(crate) const NO_LEADER_CHANGE: i32 = -2;
 const NO_RECOVERY_STATE_CHANGE: i8 = -1;
 /// Value of `leaderRecoveryState` for a leader that was elected uncleanly and has not recovered yet.
 pub(crate) const RECOVERING: i8 = 1;
+
+/// metadata.version 3.2-IV0, the first in which a partition has a leader recovery state.
+const LEADER_RECOVERY: MetadataVersion = MetadataVersion(3);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Election {
@@ -28,31 +34,16 @@ pub(crate) enum Election {
     Unclean,
 }
 
-/// The cluster settings and broker state that a partition change depends on.
-#[derive(Clone, Copy)]
-#[allow(clippy::struct_excessive_bools, reason = "independent capabilities")]
-pub(crate) struct ChangeContext<'a> {
-    pub(crate) rules: &'a ReplicationRules,
-    pub(crate) is_elr_enabled: bool,
-    pub(crate) removed_replica_leaves_elr: bool,
-    /// Whether the metadata.version requires a new leader epoch when the ISR shrinks.
-    pub(crate) bump_on_isr_shrink: bool,
-    pub(crate) supports_leader_recovery: bool,
-    pub(crate) supports_directories: bool,
-    pub(crate) record_version: i16,
-    /// `min.insync.replicas` of the topic, but at most its number of replicas.
-    pub(crate) min_isr: i32,
-    /// Whether the broker's state allows it to lead this partition, regardless of whether its replica is in sync.
-    pub(crate) may_lead: &'a dyn Fn(i32) -> bool,
-    /// The log directory that a broker chooses for a new replica.
-    pub(crate) default_directory: &'a dyn Fn(i32) -> Uuid,
-}
-
 /// A change that is being built, with the target values so far.
 pub(crate) struct PartitionChange<'a> {
-    tp: TopicPartition,
+    view: View<'a>,
+    topic: &'a str,
     partition: &'a PartitionRecord,
-    context: ChangeContext<'a>,
+    is_elr_enabled: bool,
+    /// `min.insync.replicas` of the topic, but at most its number of replicas.
+    min_isr: i32,
+    /// Whether the broker's state allows it to lead this partition, regardless of whether its replica is in sync.
+    may_lead: &'a dyn Fn(i32) -> bool,
     pub(crate) election: Election,
     pub(crate) isr: Vec<i32>,
     pub(crate) replicas: Vec<i32>,
@@ -75,15 +66,19 @@ enum ElectionResult {
 
 impl<'a> PartitionChange<'a> {
     pub(crate) fn new(
-        tp: TopicPartition,
+        view: View<'a>,
+        topic: &'a str,
         partition: &'a PartitionRecord,
-        context: ChangeContext<'a>,
-    ) -> Self {
+        may_lead: &'a dyn Fn(i32) -> bool,
+    ) -> Result<Self, WriteFailure> {
         let replicas = partition.replicas.iter().copied();
-        PartitionChange {
-            tp,
+        Ok(PartitionChange {
+            view,
+            topic,
             partition,
-            context,
+            is_elr_enabled: view.is_elr_enabled(),
+            min_isr: min_isr(view, topic)?,
+            may_lead,
             election: Election::Online,
             isr: partition.isr.clone(),
             replicas: partition.replicas.clone(),
@@ -96,12 +91,19 @@ impl<'a> PartitionChange<'a> {
                 .zip(partition.directories.iter().copied())
                 .collect(),
             elr: elr(partition).to_vec(),
+        })
+    }
+
+    /// Allows an unclean election if the topic's configuration does.
+    pub(crate) fn use_configured_election(&mut self) {
+        if allows_unclean_elections(self.view, self.topic) {
+            self.election = Election::Unclean;
         }
     }
 
     /// Builds the change as if eligible leader replicas were disabled.
     pub(crate) fn disable_eligible_leaders(&mut self) {
-        self.context.is_elr_enabled = false;
+        self.is_elr_enabled = false;
     }
 
     pub(crate) fn set_directory(&mut self, broker: i32, directory: Uuid) {
@@ -112,12 +114,13 @@ impl<'a> PartitionChange<'a> {
     /// The record for the change; `None` if nothing changes.
     pub(crate) fn build(mut self) -> Option<VersionedRecord> {
         let mut record = PartitionChangeRecord {
-            topic_id: self.tp.topic,
-            partition_id: self.tp.partition,
+            topic_id: self.partition.topic_id,
+            partition_id: self.partition.partition_id,
             leader: NO_LEADER_CHANGE,
             leader_recovery_state: NO_RECOVERY_STATE_CHANGE,
             ..Default::default()
         };
+        let no_change = record.clone();
         if self.may_end_reassignment {
             self.complete_reassignment();
         }
@@ -129,7 +132,7 @@ impl<'a> PartitionChange<'a> {
             record.leader = self.partition.leader;
         }
         self.write_elr(&mut record);
-        let allows_empty_isr = self.context.is_elr_enabled;
+        let allows_empty_isr = self.is_elr_enabled;
         if record.isr.is_none()
             && (!self.isr.is_empty() || allows_empty_isr)
             && self.isr != self.partition.isr
@@ -142,7 +145,8 @@ impl<'a> PartitionChange<'a> {
         if self.recovery_state != self.partition.leader_recovery_state {
             record.leader_recovery_state = self.recovery_state;
         }
-        (!is_no_change(&record)).then(|| VersionedRecord::new(self.context.record_version, record))
+        let version = self.view.record_version(RecordKind::PartitionChange);
+        (record != no_change).then(|| VersionedRecord::new(version, record))
     }
 
     fn complete_reassignment(&mut self) {
@@ -151,7 +155,7 @@ impl<'a> PartitionChange<'a> {
             removing: &self.removing,
             adding: &self.adding,
         };
-        let completion_rule = self.context.rules.reassignment_end;
+        let completion_rule = self.view.rules.replication.reassignment_end;
         if let Some((replicas, isr)) = reassignment.try_complete(&self.isr, completion_rule) {
             (self.replicas, self.isr) = (replicas, isr);
             self.removing.clear();
@@ -161,10 +165,10 @@ impl<'a> PartitionChange<'a> {
 
     /// If the ISR falls below its minimum, the replicas that leave it become eligible leader replicas (ELR).
     fn populate_elr(&mut self) {
-        if !self.context.is_elr_enabled {
+        if !self.is_elr_enabled {
             return;
         }
-        if self.isr.len() as i64 >= i64::from(self.context.min_isr) {
+        if self.isr.len() as i64 >= i64::from(self.min_isr) {
             self.elr.clear();
             return;
         }
@@ -177,31 +181,29 @@ impl<'a> PartitionChange<'a> {
         // Kafka collects the candidates in a `HashSet`, which determines their order.
         let table = HashTable::copy_of_collection(self.elr.len());
         table.sort(&mut candidates, |replica| *replica);
+        let safeguard = self.view.rules.safeguards.removed_replica_leaves_elr;
         self.elr = candidates
             .into_iter()
             .filter(|replica| !self.isr.contains(replica))
             .filter(|replica| self.unclean_shutdown != Some(*replica))
-            .filter(|replica| {
-                !self.context.removed_replica_leaves_elr || self.replicas.contains(replica)
-            })
+            .filter(|replica| !safeguard.is_present() || self.replicas.contains(replica))
             .collect();
     }
 
     fn is_clean_candidate(&self, replica: i32) -> bool {
         let is_in_isr_or_elr =
             self.isr.contains(&replica) || (self.isr.is_empty() && self.elr.contains(&replica));
-        is_in_isr_or_elr && (self.context.may_lead)(replica)
+        is_in_isr_or_elr && (self.may_lead)(replica)
     }
 
     fn last_known_leader(&self) -> Option<i32> {
         let last_known_elr = self.partition.last_known_elr.as_deref().unwrap_or_default();
-        let is_last_resort =
-            self.context.is_elr_enabled && self.elr.is_empty() && self.isr.is_empty();
+        let is_last_resort = self.is_elr_enabled && self.elr.is_empty() && self.isr.is_empty();
         match last_known_elr {
-            [leader] if is_last_resort => match self.context.rules.last_known_leader {
+            [leader] if is_last_resort => match self.view.rules.replication.last_known_leader {
                 LastKnownLeader::EvenIfFenced => Some(*leader),
                 LastKnownLeader::WhenAlive => {
-                    Some(*leader).filter(|leader| (self.context.may_lead)(*leader))
+                    Some(*leader).filter(|leader| (self.may_lead)(*leader))
                 }
             },
             _ => None,
@@ -229,7 +231,7 @@ impl<'a> PartitionChange<'a> {
         }
         if self.election == Election::Unclean {
             let candidates = self.replicas.iter();
-            let mut candidates = candidates.filter(|replica| (self.context.may_lead)(**replica));
+            let mut candidates = candidates.filter(|replica| (self.may_lead)(**replica));
             if let Some(leader) = candidates.next() {
                 return ElectionResult::Unclean(*leader);
             }
@@ -251,7 +253,7 @@ impl<'a> PartitionChange<'a> {
         if let ElectionResult::Unclean(_) = result {
             record.isr = Some(vec![leader]);
             if self.partition.leader_recovery_state != RECOVERING
-                && self.context.supports_leader_recovery
+                && self.view.metadata_version() >= Some(LEADER_RECOVERY)
             {
                 record.leader_recovery_state = RECOVERING;
             }
@@ -260,7 +262,7 @@ impl<'a> PartitionChange<'a> {
 
     fn write_elr(&mut self, record: &mut PartitionChangeRecord) {
         let is_clean = record.isr.is_none(); // So far, only an unclean election has set `isr`.
-        if !is_clean || !self.context.is_elr_enabled {
+        if !is_clean || !self.is_elr_enabled {
             self.elr.clear();
         }
         if self.elr != elr(self.partition) {
@@ -270,25 +272,28 @@ impl<'a> PartitionChange<'a> {
 
     fn bump_epoch_on_isr_shrink(&self, record: &mut PartitionChangeRecord) {
         // `WhenWanted` compares with the target ISR, `WhenWritten` only with an ISR that the record contains.
-        let isr = match (&record.isr, self.context.rules.isr_shrink_epoch) {
+        let isr = match (&record.isr, self.view.rules.replication.isr_shrink_epoch) {
             (_, IsrShrinkEpoch::WhenWanted) => &self.isr,
             (Some(isr), IsrShrinkEpoch::WhenWritten) => isr,
             (None, IsrShrinkEpoch::WhenWritten) => return,
         };
         let shrinks = !is_subset(&self.partition.isr, isr);
-        if self.context.bump_on_isr_shrink && record.leader == NO_LEADER_CHANGE && shrinks {
+        if shrinks
+            && record.leader == NO_LEADER_CHANGE
+            && !self.view.supports(Capability::LeaderEpochKeptOnIsrShrink)
+        {
             record.leader = self.partition.leader;
         }
     }
 
     fn write_last_known_leader(&self, record: &mut PartitionChangeRecord) {
-        if !self.context.is_elr_enabled {
+        if !self.is_elr_enabled {
             return;
         }
         let last_known_elr = self.partition.last_known_elr.as_deref().unwrap_or_default();
         let current = self.partition.leader;
         // Kafka stores the last known leader when the ISR becomes empty (`WithInSyncReplicas`) or the leader is lost (`WithLeader`).
-        let (should_set, should_clear) = match self.context.rules.last_known_leader_note {
+        let (should_set, should_clear) = match self.view.rules.replication.last_known_leader_note {
             LastKnownLeaderNote::WithInSyncReplicas => {
                 let empties_isr = record.isr.as_ref().is_some_and(Vec::is_empty);
                 let has_leader =
@@ -309,11 +314,11 @@ impl<'a> PartitionChange<'a> {
 
     fn write_assignment(&self, record: &mut PartitionChangeRecord) {
         if !self.replicas.is_empty() {
-            if self.context.supports_directories {
+            if self.view.supports(Capability::DirectoryAssignment) {
                 let directory_of = |replica: &i32| {
                     let entry = self.directories.iter().find(|(id, _)| id == replica);
                     entry.map_or_else(
-                        || (self.context.default_directory)(*replica),
+                        || self.view.default_directory(*replica),
                         |(_, directory)| *directory,
                     )
                 };
@@ -333,16 +338,4 @@ impl<'a> PartitionChange<'a> {
             record.adding_replicas = Some(self.adding.clone());
         }
     }
-}
-
-fn is_no_change(record: &PartitionChangeRecord) -> bool {
-    record.isr.is_none()
-        && record.eligible_leader_replicas.is_none()
-        && record.last_known_elr.is_none()
-        && record.leader == NO_LEADER_CHANGE
-        && record.replicas.is_none()
-        && record.removing_replicas.is_none()
-        && record.adding_replicas.is_none()
-        && record.leader_recovery_state == NO_RECOVERY_STATE_CHANGE
-        && record.directories.is_none()
 }

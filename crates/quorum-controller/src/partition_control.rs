@@ -4,12 +4,12 @@ use determinism::java::HashTable;
 use image::parts::topics::TopicImage;
 use records::metadata::VersionedRecord;
 
-use crate::api_error::{ApiError, ErrorCode};
+use crate::api_error::ErrorCode;
 use crate::config::ControllerConfig;
 use crate::heartbeats::Heartbeats;
-use crate::java_map::JavaMap;
+use crate::java_map::in_map_order;
 use crate::request::{ControllerResponse, CreatePartitions, NewPartitions};
-use crate::result::{ControllerResult, OperationResult, without_duplicates};
+use crate::result::{ControllerResult, ItemResult, OperationResult, refuse, without_duplicates};
 use crate::rng::ControllerRng;
 use crate::timeline_table::TimelineTable;
 use crate::topic_control::{
@@ -42,12 +42,12 @@ pub(crate) fn create_partitions(
         )?;
     }
     // The server passes the topics in the order of a hash set (`4.4:core/…/server/ControllerApis.scala`).
-    let topics = JavaMap::from_entries(
+    let topics = in_map_order(
         HashTable::new(),
         topics.into_iter().map(|spec| (spec.topic.as_str(), spec)),
     );
     let mut records = Vec::new();
-    for (name, spec) in topics.into_ordered() {
+    for (name, spec) in topics {
         let outcome = add_partitions(view, heartbeats, rng, spec, &mut records);
         results.push((name.to_owned(), outcome));
     }
@@ -64,8 +64,7 @@ fn add_partitions(
     rng: &mut ControllerRng,
     spec: &NewPartitions,
     records: &mut Vec<VersionedRecord>,
-) -> Result<(), ApiError> {
-    let refuse = |error, text: String| Err(ApiError::new(error, text));
+) -> ItemResult {
     let name = &spec.topic;
     let Some(topic) = view.image().topics().by_name(name) else {
         return refuse(
@@ -97,7 +96,7 @@ fn add_partitions(
             format!("topic {name} has no partitions"),
         );
     };
-    let partitions: Vec<Result<_, ApiError>> = if let Some(assignments) = &spec.assignments {
+    let partitions: Vec<ItemResult<_>> = if let Some(assignments) = &spec.assignments {
         let partitions = assignments
             .iter()
             .map(|replicas| assign_partition(view, replicas, factor));
@@ -122,7 +121,7 @@ fn add_partitions(
         if records.len() >= ControllerConfig::MAX_RECORDS_PER_BATCH {
             return refuse(
                 ErrorCode::UnknownServerError,
-                "the remaining partitions do not fit into the batch".to_owned(),
+                "the remaining partitions do not fit into the batch",
             );
         }
         records.push(record);

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::net::Ipv6Addr;
 
+use config::parse_java_ipv4;
 use determinism::java::HashTable;
 use records::metadata::{ClientQuotaRecord, EntityData, VersionedRecord};
 
-use crate::api_error::{ApiError, ErrorCode};
-use crate::java_map::JavaMap;
+use crate::api_error::ErrorCode;
+use crate::java_map::in_map_order;
 use crate::request::{AlterClientQuotas, ControllerResponse, Outcomes, QuotaChanges, QuotaEntity};
-use crate::result::{ControllerResult, OperationResult, check_record_limit};
+use crate::result::{ControllerResult, ItemResult, OperationResult, check_record_limit, refuse};
 use crate::view::View;
 
 /// A quota name, with `Some(maximum)` if values must be whole numbers, or else `None` (`4.4:server-common/…/config/QuotaConfig.java`).
@@ -43,27 +44,26 @@ pub(crate) fn alter_quotas(view: View<'_>, request: &AlterClientQuotas) -> Opera
     ))
 }
 
-fn invalid<T>(text: impl Into<String>) -> Result<T, ApiError> {
-    Err(ApiError::new(ErrorCode::InvalidRequest, text))
+fn invalid<T>(text: impl Into<String>) -> ItemResult<T> {
+    refuse(ErrorCode::InvalidRequest, text)
 }
 
 fn quota_records(
     view: View<'_>,
     entity: &QuotaEntity,
     changes: &QuotaChanges,
-) -> Result<Vec<VersionedRecord>, ApiError> {
+) -> ItemResult<Vec<VersionedRecord>> {
     let table = HashTable::with_capacity(changes.len());
-    let new_values = JavaMap::from_entries(
+    let new_values = in_map_order(
         table,
         changes.iter().map(|(key, value)| (key.as_str(), *value)),
-    )
-    .into_ordered();
+    );
     if new_values.len() < changes.len() {
         return invalid("the entry names a key twice");
     }
     let keys = allowed_keys(entity)?;
     let parts = entity.iter().map(|(kind, name)| (kind.as_str(), name));
-    let parts = JavaMap::from_entries(HashTable::with_capacity(3), parts).into_ordered();
+    let parts = in_map_order(HashTable::with_capacity(3), parts);
     let quotas = view.image().client_quotas();
     let mut records = Vec::new();
     for (key, value) in new_values {
@@ -90,7 +90,7 @@ fn quota_records(
 }
 
 /// Checks an entity, and returns the quotas that it can have.
-fn allowed_keys(entity: &QuotaEntity) -> Result<&'static [QuotaKey], ApiError> {
+fn allowed_keys(entity: &QuotaEntity) -> ItemResult<&'static [QuotaKey]> {
     for (kind, name) in entity {
         if !["user", "client-id", "ip"].contains(&kind.as_str()) {
             return invalid(format!(
@@ -120,27 +120,13 @@ fn is_address(host: &str) -> bool {
     let in_brackets = host.strip_circumfix('[', ']');
     let ipv6 = in_brackets.unwrap_or(host);
     let (ipv6, zone) = ipv6.split_once('%').unwrap_or((ipv6, "0"));
+    let is_zone_valid = !zone.starts_with(['+', '-']) && zone.parse::<i32>().is_ok();
     host.eq_ignore_ascii_case("localhost")
-        || is_ipv4_address(host)
-        || ipv6.parse::<Ipv6Addr>().is_ok() && is_number_of_bits(zone, 31)
+        || parse_java_ipv4(host).is_some()
+        || ipv6.parse::<Ipv6Addr>().is_ok() && is_zone_valid
 }
 
-/// Java reads up to four decimal numbers. The last one fills the remaining bytes, as in `127.1`.
-fn is_ipv4_address(host: &str) -> bool {
-    let mut numbers = host.rsplit('.');
-    let last = numbers.next().unwrap_or_default();
-    let leading_bytes = numbers.clone().count();
-    host.len() <= "255.255.255.255".len()
-        && leading_bytes < 4
-        && is_number_of_bits(last, 8 * (4 - leading_bytes))
-        && numbers.all(|number| is_number_of_bits(number, 8))
-}
-
-fn is_number_of_bits(text: &str, bits: usize) -> bool {
-    !text.starts_with('+') && text.parse::<u64>().is_ok_and(|number| number >> bits == 0)
-}
-
-fn check_value(keys: &[QuotaKey], key: &str, value: f64) -> Result<(), ApiError> {
+fn check_value(keys: &[QuotaKey], key: &str, value: f64) -> ItemResult {
     match keys.iter().find(|(name, _)| *name == key) {
         None => invalid(format!("this type of entity has no quota `{key}`")),
         Some(_) if value <= 0.0 => invalid(format!("{key} must be positive")),

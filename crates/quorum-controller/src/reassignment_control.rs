@@ -6,18 +6,19 @@ use std::collections::BTreeSet;
 use records::metadata::{PartitionRecord, RegisterBrokerRecord, VersionedRecord};
 use releases::replication::CordonedAssignment;
 
-use crate::api_error::{ApiError, ErrorCode};
+use crate::api_error::ErrorCode;
 use crate::broker_partitions::TopicPartition;
-use crate::partition_change::Election;
 use crate::reassignment::{ReassignmentPlan, RevertedReassignment, is_in_progress};
 use crate::replication_control::change_partition;
 use crate::request::{ControllerResponse, PartitionOutcome, Reassign, ReplicationFactorChange};
-use crate::result::{ControllerResult, OperationResult, WriteFailure, check_record_limit};
+use crate::result::{
+    ControllerResult, ItemResult, OperationResult, WriteFailure, check_record_limit, refuse,
+};
 use crate::topic_config::allows_unclean_elections;
 use crate::view::View;
 
 /// The outer error fails the request, the inner one only this partition. `None` means that nothing changes.
-type ReassignResult = Result<Result<Option<VersionedRecord>, ApiError>, WriteFailure>;
+type ReassignResult = Result<ItemResult<Option<VersionedRecord>>, WriteFailure>;
 
 pub(crate) fn reassign(view: View<'_>, request: &Reassign) -> OperationResult {
     let mut records = Vec::new();
@@ -78,10 +79,9 @@ fn cancel_reassignment(
     tp: TopicPartition,
     partition: &PartitionRecord,
 ) -> ReassignResult {
-    let refuse = |error, text: &str| Ok(Err(ApiError::new(error, text)));
     if !is_in_progress(partition) {
         let text = "the partition is not being reassigned";
-        return refuse(ErrorCode::NoReassignmentInProgress, text);
+        return Ok(refuse(ErrorCode::NoReassignmentInProgress, text));
     }
     let allows_unclean = allows_unclean_elections(view, topic);
     let keeps_in_sync_replica = view
@@ -93,9 +93,7 @@ fn cancel_reassignment(
         Some(revert) if !revert.is_unclean || allows_unclean && !keeps_in_sync_replica => {
             let may_lead = |broker| view.is_broker_active(broker);
             let record = change_partition(view, tp, &may_lead, |change| {
-                if allows_unclean {
-                    change.election = Election::Unclean;
-                }
+                change.use_configured_election();
                 change.isr.clone_from(&revert.isr);
                 change.replicas.clone_from(&revert.replicas);
                 change.removing.clear();
@@ -103,10 +101,10 @@ fn cancel_reassignment(
             })?;
             Ok(Ok(record))
         }
-        _ => refuse(
+        _ => Ok(refuse(
             ErrorCode::InvalidReplicaAssignment,
             "to go back, somebody would have to lead who is not in sync",
-        ),
+        )),
     }
 }
 
@@ -135,31 +133,31 @@ fn begin_reassignment(
     })?;
     if has_thrown.get() {
         let text = "an added replica is a candidate for the leader, and has no directory";
-        return Ok(Err(ApiError::new(ErrorCode::UnknownServerError, text)));
+        return Ok(refuse(ErrorCode::UnknownServerError, text));
     }
     Ok(Ok(record))
 }
 
 /// Checks whether an administrator may move a partition to these brokers.
-pub(crate) fn check_replicas(view: View<'_>, replicas: &[i32]) -> Result<(), ApiError> {
-    let refuse = |text: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, text));
+pub(crate) fn check_replicas(view: View<'_>, replicas: &[i32]) -> ItemResult {
+    let invalid = |text: String| refuse(ErrorCode::InvalidReplicaAssignment, text);
     if replicas.is_empty() {
-        return refuse("no replicas are named".to_owned());
+        return invalid("no replicas are named".to_owned());
     }
     let mut seen = BTreeSet::new();
     for broker in replicas {
         let Some(registration) = view.broker(*broker) else {
-            return refuse(format!("broker {broker} is not registered"));
+            return invalid(format!("broker {broker} is not registered"));
         };
         if view.rules.replication.cordoned_assignment == CordonedAssignment::Refused
             && is_fully_cordoned(registration)
         {
-            return refuse(format!(
+            return invalid(format!(
                 "all log directories of broker {broker} are cordoned"
             ));
         }
         if !seen.insert(*broker) {
-            return refuse(format!("broker {broker} is named twice"));
+            return invalid(format!("broker {broker} is named twice"));
         }
     }
     Ok(())
@@ -175,7 +173,7 @@ fn check_replication_factor(
     partition: &PartitionRecord,
     replicas: &[i32],
     factor_change: ReplicationFactorChange,
-) -> Result<(), ApiError> {
+) -> ItemResult {
     let current: BTreeSet<i32> = partition
         .replicas
         .iter()
@@ -184,10 +182,10 @@ fn check_replication_factor(
         .copied()
         .collect();
     match factor_change {
-        ReplicationFactorChange::Refused if current.len() != replicas.len() => Err(ApiError::new(
+        ReplicationFactorChange::Refused if current.len() != replicas.len() => refuse(
             ErrorCode::InvalidReplicationFactor,
             format!("the number of replicas is {}", current.len()),
-        )),
+        ),
         ReplicationFactorChange::Refused | ReplicationFactorChange::Allowed => Ok(()),
     }
 }

@@ -197,7 +197,7 @@ impl RegistrationManager {
 }
 
 /// The features that this node supports, with their level ranges, in the order of the registration record.
-fn advertised_features(
+pub fn advertised_features(
     rules: &Rules,
     unstable: UnstableFeatureVersions,
 ) -> Vec<(String, VersionRange)> {

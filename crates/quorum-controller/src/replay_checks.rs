@@ -31,15 +31,10 @@ pub(crate) fn check(view: View<'_>, record: &MetadataRecord) -> Result<(), Repla
             check_directory_change(view, id, &record.log_dirs)
         }
         MetadataRecord::UnregisterBroker(record) => check_unregister(view, record),
-        MetadataRecord::BrokerRegistrationChange(record) => {
-            let existing = view.broker(record.broker_id);
-            let current = existing.map(|existing| existing.log_dirs.as_slice());
-            let new_dirs = match record.log_dirs.as_slice() {
-                [] => current.unwrap_or_default(),
-                changed => changed,
-            };
-            check_directory_change(view, NodeId(record.broker_id), new_dirs)
-        }
+        MetadataRecord::BrokerRegistrationChange(record) => match record.log_dirs.as_slice() {
+            [] => check_current_directories(view, record.broker_id),
+            changed => check_directory_change(view, NodeId(record.broker_id), changed),
+        },
         MetadataRecord::FenceBroker(record) => check_current_directories(view, record.id),
         MetadataRecord::UnfenceBroker(record) => check_current_directories(view, record.id),
         MetadataRecord::UnregisterController(record) => {

@@ -5,7 +5,6 @@ use records::{NodeId, Uuid};
 
 use crate::broker_partitions::MissingEntry;
 use crate::offset_control::OffsetError;
-use crate::timeline::TimelineError;
 
 /// Why a record cannot be replayed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -51,34 +50,12 @@ pub enum ReplayError {
     #[error("{user} has no SCRAM credential of mechanism {mechanism}")]
     UnknownCredential { user: String, mechanism: i8 },
     /// The broker's ISR or ELR index lacks the partition to remove, because an earlier record listed the replica twice.
-    #[error(
-        "broker {broker} does not count as a replica of partition {partition} of topic {topic}"
-    )]
-    NotHeld {
-        broker: i32,
-        topic: Uuid,
-        partition: i32,
-    },
+    #[error(transparent)]
+    NotHeld(#[from] MissingEntry),
     /// The record cannot be applied to the metadata image.
     #[error(transparent)]
     Apply(#[from] ApplyError),
     /// A transaction marker is out of place, or an in-memory snapshot operation failed.
     #[error(transparent)]
     Offsets(#[from] OffsetError),
-}
-
-impl From<TimelineError> for ReplayError {
-    fn from(error: TimelineError) -> Self {
-        ReplayError::Offsets(error.into())
-    }
-}
-
-impl From<MissingEntry> for ReplayError {
-    fn from(error: MissingEntry) -> Self {
-        ReplayError::NotHeld {
-            broker: error.broker,
-            topic: error.tp.topic,
-            partition: error.tp.partition,
-        }
-    }
 }

@@ -1,27 +1,23 @@
 //! Changes of leaders and in-sync replicas when the state of a broker changes (`4.4:…/controller/ReplicationControlManager.java`).
 
 use records::digest_text::Text as _;
-use records::feature::{Capability, MetadataVersion};
+use records::feature::Capability;
 use records::metadata::{
-    BrokerRegistrationChangeRecord, FenceBrokerRecord, RecordKind, RegisterBrokerRecord,
-    UnfenceBrokerRecord, UnregisterBrokerRecord, VersionedRecord,
+    BrokerRegistrationChangeRecord, FenceBrokerRecord, RegisterBrokerRecord, UnfenceBrokerRecord,
+    UnregisterBrokerRecord, VersionedRecord,
 };
 use records::{NodeId, Uuid};
 use releases::replication::NewIncarnation;
 
 use crate::broker_partitions::TopicPartition;
-use crate::partition_change::{ChangeContext, Election, PartitionChange};
+use crate::partition_change::PartitionChange;
 use crate::result::WriteFailure;
-use crate::topic_config::{allows_unclean_elections, min_isr};
 use crate::view::View;
 
 /// Values of the `fenced` and `inControlledShutdown` fields of a `BrokerRegistrationChangeRecord`.
 const FENCE: i8 = 1;
 const UNFENCE: i8 = -1;
 const IN_CONTROLLED_SHUTDOWN: i8 = 1;
-
-/// metadata.version 3.2-IV0, the first in which a partition has a leader recovery state.
-const LEADER_RECOVERY: MetadataVersion = MetadataVersion(3);
 
 /// A change of a broker that affects its replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,26 +45,9 @@ pub(crate) fn change_partition(
         let directory = index.and_then(|index| partition.directories.get(index));
         directory.is_some_and(|directory| view.has_online_directory(broker, *directory))
     };
-    let version = view.require_metadata_version()?;
+    view.require_metadata_version()?;
     let may_lead = |broker| may_lead(broker) && is_directory_online(broker);
-    let default_directory = |broker| view.default_directory(broker);
-    let context = ChangeContext {
-        rules: &view.rules.replication,
-        is_elr_enabled: view.is_elr_enabled(),
-        removed_replica_leaves_elr: view
-            .rules
-            .safeguards
-            .removed_replica_leaves_elr
-            .is_present(),
-        bump_on_isr_shrink: !view.supports(Capability::LeaderEpochKeptOnIsrShrink),
-        supports_leader_recovery: version >= LEADER_RECOVERY,
-        supports_directories: view.supports(Capability::DirectoryAssignment),
-        record_version: view.record_version(RecordKind::PartitionChange),
-        min_isr: min_isr(view, topic.name())?,
-        may_lead: &may_lead,
-        default_directory: &default_directory,
-    };
-    let mut change = PartitionChange::new(tp, partition, context);
+    let mut change = PartitionChange::new(view, topic.name(), partition, &may_lead)?;
     configure(&mut change);
     Ok(change.build())
 }
@@ -87,13 +66,8 @@ pub(crate) fn apply_broker_transition(
         BrokerTransition::Unfence(NodeId(id)) => broker == id || view.is_broker_active(broker),
     };
     for tp in partitions {
-        let topic = view.image().topics().by_id(tp.topic);
-        let allows_unclean =
-            topic.is_some_and(|topic| allows_unclean_elections(view, topic.name()));
         let record = change_partition(view, *tp, &may_lead, |change| {
-            if allows_unclean {
-                change.election = Election::Unclean;
-            }
+            change.use_configured_election();
             match transition {
                 BrokerTransition::LeaveIsr(NodeId(id)) => {
                     change.isr.retain(|replica| *replica != id);

@@ -9,10 +9,13 @@ use records::metadata::VersionedRecord;
 use crate::api_error::{ApiError, ErrorCode};
 use crate::config::ControllerConfig;
 use crate::periodic_task::PeriodicTask;
-use crate::request::{ControllerResponse, Execution, Outcomes, RequestError};
+use crate::request::{ControllerResponse, Execution, RequestError};
 
 /// The records and the response of an operation, or its failure.
 pub(crate) type OperationResult = Result<(ControllerResult, ControllerResponse), WriteFailure>;
+
+/// The outcome for one item of a request, such as a topic. A refusal does not affect the other items.
+pub(crate) type ItemResult<T = ()> = Result<T, ApiError>;
 
 /// Whether the records can be split into several appends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,7 +70,7 @@ pub(crate) enum WriteFailure {
     NotController,
     /// The operation is refused. The caller receives the error, and nothing else happens.
     #[error("Refused({0})")]
-    Refused(RequestError),
+    Refused(#[from] RequestError),
     /// This node is no longer the Raft leader. The controller renounces leadership, without reporting a fault.
     #[error("NotController")]
     NotLeader,
@@ -105,19 +108,17 @@ pub(crate) fn check_record_limit(
 ) -> Result<Vec<VersionedRecord>, WriteFailure> {
     let limit = ControllerConfig::MAX_RECORDS_PER_BATCH;
     if records.len() > limit {
-        return Err(WriteFailure::Refused(RequestError::PolicyViolation {
-            limit,
-        }));
+        return Err(RequestError::PolicyViolation { limit }.into());
     }
     Ok(records)
 }
 
 /// Returns the entries with a unique key, and an error for each duplicate key. Kafka's server removes duplicates before it calls
 /// the controller (`4.4:core/…/server/ControllerApis.scala`).
-pub(crate) fn without_duplicates<T, K: Ord + Clone>(
+pub(crate) fn without_duplicates<T, K: Ord + Clone, V>(
     entries: &[T],
     key: fn(&T) -> &K,
-) -> (Vec<&T>, Outcomes<K>) {
+) -> (Vec<&T>, Vec<(K, ItemResult<V>)>) {
     let mut counts: BTreeMap<&K, usize> = BTreeMap::new();
     for entry in entries {
         *counts.entry(key(entry)).or_default() += 1;
@@ -126,14 +127,19 @@ pub(crate) fn without_duplicates<T, K: Ord + Clone>(
         .iter()
         .filter(|entry| counts[key(entry)] == 1)
         .collect();
-    let error = ApiError::new(ErrorCode::InvalidRequest, "the request names it twice");
+    let text = "the request names it twice";
     let duplicates = counts.into_iter().filter(|(_, count)| *count > 1);
     (
         unique,
         duplicates
-            .map(|(key, _)| (key.clone(), Err(error.clone())))
+            .map(|(key, _)| (key.clone(), refuse(ErrorCode::InvalidRequest, text)))
             .collect(),
     )
+}
+
+/// Refuses one item of a request.
+pub(crate) fn refuse<T>(error: ErrorCode, reason: impl Into<String>) -> ItemResult<T> {
+    Err(ApiError::new(error, reason))
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use sha2::{Sha256, Sha512};
 use crate::api_error::{ApiError, ErrorCode};
 use crate::java_map::JavaMap;
 use crate::request::{AlterScramCredentials, ControllerResponse, ScramUpsertion};
-use crate::result::ControllerResult;
+use crate::result::{ControllerResult, ItemResult, refuse};
 use crate::view::View;
 
 const SHA_256: i8 = 1;
@@ -82,8 +82,7 @@ pub(crate) fn alter_credentials(
     )
 }
 
-fn check_user(view: View<'_>, user: &str, mechanism: i8) -> Result<(), ApiError> {
-    let refuse = |error, text| Err(ApiError::new(error, text));
+fn check_user(view: View<'_>, user: &str, mechanism: i8) -> ItemResult {
     if !view.supports(Capability::Scram) {
         refuse(
             ErrorCode::UnsupportedVersion,
@@ -101,24 +100,24 @@ fn check_user(view: View<'_>, user: &str, mechanism: i8) -> Result<(), ApiError>
     }
 }
 
-fn check_deletion(view: View<'_>, user: &str, mechanism: i8) -> Result<(), ApiError> {
+fn check_deletion(view: View<'_>, user: &str, mechanism: i8) -> ItemResult {
     check_user(view, user, mechanism)?;
     if view.image().scram().has(mechanism, user) {
         return Ok(());
     }
-    Err(ApiError::new(
+    refuse(
         ErrorCode::ResourceNotFound,
         "the user has no credential for this mechanism",
-    ))
+    )
 }
 
-fn check_upsertion(view: View<'_>, upsertion: &ScramUpsertion) -> Result<(), ApiError> {
+fn check_upsertion(view: View<'_>, upsertion: &ScramUpsertion) -> ItemResult {
     check_user(view, &upsertion.user, upsertion.mechanism)?;
     if ITERATION_RANGE.contains(&upsertion.iterations) {
         return Ok(());
     }
     let text = format!("the number of iterations must be in {ITERATION_RANGE:?}");
-    Err(ApiError::new(ErrorCode::UnacceptableCredential, text))
+    refuse(ErrorCode::UnacceptableCredential, text)
 }
 
 fn credential_record(upsertion: &ScramUpsertion) -> VersionedRecord {

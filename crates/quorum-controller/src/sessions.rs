@@ -3,6 +3,7 @@
 use determinism::Time;
 use determinism::java::{ConcurrentTable, hash_all, hash_long};
 use records::NodeId;
+use releases::replication::KeyHash;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct BrokerIdAndEpoch {
@@ -11,15 +12,13 @@ pub(crate) struct BrokerIdAndEpoch {
 }
 
 impl BrokerIdAndEpoch {
-    /// The result of Java's `Objects.hash(id, epoch)`.
-    pub(crate) fn java_objects_hash(self) -> i32 {
-        hash_all([self.id.0, hash_long(self.epoch)])
-    }
-
-    /// The `hashCode()` of a Java `record` class with the components `id` and `epoch`.
-    pub(crate) fn java_record_hash(self) -> i32 {
-        let id = self.id.0.wrapping_mul(31);
-        id.wrapping_add(hash_long(self.epoch))
+    /// The result of `Objects.hash(id, epoch)`, or the `hashCode()` of a Java `record` class with these components.
+    fn hash_code(self, kind: KeyHash) -> i32 {
+        let (id, epoch) = (self.id.0, hash_long(self.epoch));
+        match kind {
+            KeyHash::ObjectsHash => hash_all([id, epoch]),
+            KeyHash::RecordHash => id.wrapping_mul(31).wrapping_add(epoch),
+        }
     }
 }
 
@@ -67,12 +66,12 @@ impl UnfencedList {
 #[derive(Clone, Debug)]
 pub(crate) struct HeartbeatTimes {
     timeout: Time,
-    hash: fn(BrokerIdAndEpoch) -> i32,
+    hash: KeyHash,
     times: ConcurrentTable<(BrokerIdAndEpoch, Time)>,
 }
 
 impl HeartbeatTimes {
-    pub(crate) fn new(timeout: Time, hash: fn(BrokerIdAndEpoch) -> i32) -> Self {
+    pub(crate) fn new(timeout: Time, hash: KeyHash) -> Self {
         HeartbeatTimes {
             timeout,
             hash,
@@ -83,7 +82,9 @@ impl HeartbeatTimes {
     pub(crate) fn update_contact_time(&mut self, now: Time, broker: BrokerIdAndEpoch) {
         match self.times.find_mut(|(key, _)| *key == broker) {
             Some((_, time)) => *time = now,
-            None => self.times.insert((self.hash)(broker), (broker, now)),
+            None => self
+                .times
+                .insert(broker.hash_code(self.hash), (broker, now)),
         }
     }
 
@@ -119,7 +120,7 @@ mod tests {
     #[test]
     fn a_session_expires_only_after_the_timeout() {
         let timeout = Time::from_millis(9);
-        let mut times = HeartbeatTimes::new(timeout, BrokerIdAndEpoch::java_record_hash);
+        let mut times = HeartbeatTimes::new(timeout, KeyHash::RecordHash);
         times.update_contact_time(Time::from_millis(1), broker(11, 5));
         assert!(times.has_valid_session(Time::from_millis(10), broker(11, 5)));
         assert!(!times.has_valid_session(Time::from_millis(10), broker(11, 6)));
@@ -142,8 +143,11 @@ mod tests {
     /// The results of `Objects.hash(11, 5L)` and `new Pair(11, 5L).hashCode()` in Java 17.
     #[test]
     fn hash_codes_match_java() {
-        assert_eq!(broker(11, 5).java_objects_hash(), 31 * (31 + 11) + 5);
-        assert_eq!(broker(11, 5).java_record_hash(), 31 * 11 + 5);
-        assert_eq!(broker(0, -1).java_record_hash(), 0);
+        assert_eq!(
+            broker(11, 5).hash_code(KeyHash::ObjectsHash),
+            31 * (31 + 11) + 5
+        );
+        assert_eq!(broker(11, 5).hash_code(KeyHash::RecordHash), 31 * 11 + 5);
+        assert_eq!(broker(0, -1).hash_code(KeyHash::RecordHash), 0);
     }
 }

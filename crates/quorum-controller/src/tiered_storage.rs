@@ -6,7 +6,8 @@ use config::{java_trim, parse_java_integer};
 use image::parts::configs::TOPIC;
 use releases::topic_configs::{TopicConfig, tiered_topics_need_a_policy};
 
-use crate::api_error::{ApiError, ErrorCode};
+use crate::api_error::ErrorCode;
+use crate::result::{ItemResult, refuse};
 use crate::topic_config::new_or_static_value;
 use crate::view::View;
 
@@ -18,13 +19,9 @@ const UNLIMITED: i64 = -1;
 const SAME_AS_TOTAL: i64 = -2;
 
 /// `new_configs` are all configs that the topic would have. Each of them must be valid by itself.
-pub(crate) fn check(
-    view: View<'_>,
-    topic: &str,
-    new_configs: &BTreeMap<&str, &str>,
-) -> Result<(), ApiError> {
+pub(crate) fn check(view: View<'_>, topic: &str, new_configs: &BTreeMap<&str, &str>) -> ItemResult {
     let release = view.rules.release;
-    let invalid = |text: &str| Err(ApiError::new(ErrorCode::InvalidConfig, text));
+    let invalid = |text: &str| refuse(ErrorCode::InvalidConfig, text);
     let is_true = |value: &str| java_trim(value).eq_ignore_ascii_case("true");
     let is_set = |name: &str| new_configs.get(name).is_some_and(|value| is_true(value));
     if !is_set(ENABLE) {

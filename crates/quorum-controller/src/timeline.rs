@@ -130,11 +130,6 @@ impl<S: Revert> Timeline<S> {
         self.snapshots.clear();
         *self.current_mut() = self.current.reverted_to(&self.initial);
     }
-
-    /// The offsets with a snapshot, in order.
-    pub fn snapshot_offsets(&self) -> impl Iterator<Item = i64> + '_ {
-        self.snapshots.keys().copied()
-    }
 }
 
 #[cfg(test)]
@@ -144,14 +139,6 @@ mod tests {
     impl Revert for i64 {
         fn reverted_to(&self, earlier: &Self) -> Self {
             *earlier
-        }
-
-        fn forget(&mut self, _: &Self) {}
-    }
-
-    impl Revert for &'static str {
-        fn reverted_to(&self, earlier: &Self) -> Self {
-            earlier
         }
 
         fn forget(&mut self, _: &Self) {}
@@ -173,7 +160,7 @@ mod tests {
         );
         timeline.revert_to(6).unwrap();
         assert_eq!(*timeline.current(), 60);
-        assert_eq!(timeline.snapshot_offsets().collect::<Vec<_>>(), [-1, 4, 6]);
+        assert!(timeline.snapshots.keys().eq(&[-1, 4, 6]));
         assert_eq!(
             timeline.revert_to(9),
             Err(TimelineError::Missing {
@@ -185,13 +172,13 @@ mod tests {
 
     #[test]
     fn a_snapshot_at_a_known_offset_keeps_the_older_content() {
-        let mut timeline = Timeline::new("initial");
-        *timeline.current_mut() = "first";
+        let mut timeline = Timeline::new(0_i64);
+        *timeline.current_mut() = 1;
         timeline.create_snapshot(3).unwrap();
-        *timeline.current_mut() = "second";
+        *timeline.current_mut() = 2;
         timeline.create_snapshot(3).unwrap();
         timeline.revert_to(3).unwrap();
-        assert_eq!(*timeline.current(), "first");
+        assert_eq!(*timeline.current(), 1);
     }
 
     #[test]
@@ -202,9 +189,6 @@ mod tests {
         timeline.delete_below(3);
         assert_eq!(timeline.state_at(-1), None);
         timeline.reset();
-        assert_eq!(
-            (*timeline.current(), timeline.snapshot_offsets().count()),
-            (1, 0)
-        );
+        assert_eq!((*timeline.current(), timeline.snapshots.len()), (1, 0));
     }
 }

@@ -227,12 +227,22 @@ mod tests {
             let slot = self.slot(key);
             self.slots[slot].retain(|(existing, _)| *existing != key);
         }
+
+        fn assert_same_order(&self, table: &TimelineTable<i32, u8>) {
+            let expected = self.slots.iter().flat_map(|slot| slot.iter().rev());
+            let expected: Vec<_> = expected.map(|(key, value)| (key, value)).collect();
+            assert_eq!(table.in_order(), expected);
+        }
+    }
+
+    fn new_table<V: Clone>() -> TimelineTable<i32, V> {
+        TimelineTable::new(|number| *number)
     }
 
     #[test]
     fn a_set_grows_for_new_keys_only() {
-        let mut set = TimelineSet::new(|number: &i32| *number);
-        let mut map = TimelineTable::new(|number: &i32| *number);
+        let mut set = new_table();
+        let mut map = new_table();
         for key in [1, 2, 1] {
             set.add(key);
             map.insert(key, ());
@@ -242,7 +252,7 @@ mod tests {
 
     #[test]
     fn a_revert_keeps_the_slots_and_restores_removed_entries() {
-        let mut table = TimelineTable::new(|number: &i32| *number);
+        let mut table = new_table();
         for key in [1, 2] {
             table.insert(key, 'a');
         }
@@ -289,7 +299,7 @@ mod tests {
             before in proptest::collection::vec(0..40_i32, 0..40),
             after in proptest::collection::vec((0..60_i32, any::<bool>()), 0..60),
         ) {
-            let mut table = TimelineTable::new(|number: &i32| *number);
+            let mut table = new_table();
             let mut model = ModelTable { slots: vec![Vec::new(); 2] };
             let mut earlier = Vec::new();
             for key in before {
@@ -315,15 +325,12 @@ mod tests {
             }
             revert_model(&mut model, &earlier, &removed);
             let reverted = table.reverted_to(&snapshot);
-            let actual: Vec<_> = reverted.in_order().into_iter().map(|(k, v)| (*k, *v)).collect();
-            let expected: Vec<_> =
-                model.slots.iter().flat_map(|slot| slot.iter().rev().copied()).collect();
-            prop_assert_eq!(actual, expected);
+            model.assert_same_order(&reverted);
         }
 
         #[test]
         fn iteration_order_matches_the_model(steps in proptest::collection::vec((0..40_i32, 0..4_u8), 0..120)) {
-            let mut table = TimelineTable::new(|number: &i32| *number);
+            let mut table = new_table();
             let mut model = ModelTable { slots: vec![Vec::new(); 2] };
             for (key, value) in steps {
                 if value == 0 {
@@ -333,10 +340,7 @@ mod tests {
                     table.insert(key, value);
                     model.insert(key, value);
                 }
-                let actual: Vec<_> = table.in_order().into_iter().map(|(k, v)| (*k, *v)).collect();
-                let expected: Vec<_> =
-                    model.slots.iter().flat_map(|slot| slot.iter().rev().copied()).collect();
-                prop_assert_eq!(actual, expected);
+                model.assert_same_order(&table);
             }
         }
     }

@@ -2,22 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use config::{java_trim, parse_java_double, parse_java_integer};
+use config::{MIN_ISR, java_trim, parse_java_double, parse_java_integer};
 use image::parts::configs::{BROKER, TOPIC};
 use records::digest_text::Text as _;
 use releases::replication::UncleanElections;
 use releases::topic_configs::{ConfigKind, TopicConfig};
 
-use crate::api_error::{ApiError, ErrorCode};
+use crate::api_error::ErrorCode;
 use crate::request::{ConfigSource, EffectiveConfig};
-use crate::result::WriteFailure;
+use crate::result::{ItemResult, WriteFailure, refuse};
 use crate::view::View;
 
 const MAX_NAME_LENGTH: usize = 249;
 
 /// Checks whether a name is allowed for a topic (`4.4:clients/…/common/internals/Topic.java`).
-pub(crate) fn check_topic_name(name: &str) -> Result<(), ApiError> {
-    let invalid = |reason: String| Err(ApiError::new(ErrorCode::InvalidTopic, reason));
+pub(crate) fn check_topic_name(name: &str) -> ItemResult {
+    let invalid = |reason: String| refuse(ErrorCode::InvalidTopic, reason);
     let is_allowed =
         |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
     match name {
@@ -111,7 +111,7 @@ pub(crate) fn allows_unclean_elections(view: View<'_>, topic: &str) -> bool {
 
 /// The topic's `min.insync.replicas`, capped at the replica count of its partition 0.
 pub(crate) fn min_isr(view: View<'_>, topic: &str) -> Result<i32, WriteFailure> {
-    let value = effective_value(view, topic, "min.insync.replicas");
+    let value = effective_value(view, topic, MIN_ISR);
     let configured: i32 = parse_java_integer(&value).ok_or_else(|| {
         let value = value.to_text();
         WriteFailure::Unexpected(format!("min.insync.replicas of {topic} is {value}"))
@@ -172,37 +172,37 @@ pub fn is_valid_config(kind: ConfigKind, value: &str) -> bool {
 mod tests {
     use super::*;
 
+    fn check(kind: ConfigKind, accepted: &[&str], refused: &[&str]) {
+        for value in accepted.iter().chain(refused) {
+            assert_eq!(
+                is_valid_config(kind, value),
+                accepted.contains(value),
+                "{value:?}"
+            );
+        }
+    }
+
     #[test]
     fn config_values_are_validated_by_kind() {
-        assert!(is_valid_config(ConfigKind::Number(-1, 9), " -1 "));
-        assert!(!is_valid_config(ConfigKind::Number(0, 9), "10"));
-        assert!(is_valid_config(ConfigKind::NumberOr(1, 9, -1), "-1"));
-        assert!(!is_valid_config(ConfigKind::NumberOr(1, 9, -1), "0"));
-        assert!(
-            is_valid_config(ConfigKind::Boolean, "TRUE")
-                && !is_valid_config(ConfigKind::Boolean, "yes")
+        check(ConfigKind::Number(-1, 9), &[" -1 "], &[]);
+        check(ConfigKind::Number(0, 9), &[], &["10"]);
+        check(ConfigKind::NumberOr(1, 9, -1), &["-1"], &["0"]);
+        check(ConfigKind::Boolean, &["TRUE"], &["yes"]);
+        check(
+            ConfigKind::ListOf(&["compact", "delete"]),
+            &["compact, delete"],
+            &["keep"],
         );
-        let policies = ConfigKind::ListOf(&["compact", "delete"]);
-        assert!(is_valid_config(policies, "compact, delete") && !is_valid_config(policies, "keep"));
-        assert!(is_valid_config(ConfigKind::ThrottledReplicas, "0:1,1:2"));
-        assert!(!is_valid_config(ConfigKind::ThrottledReplicas, "0:1,x"));
-        assert!(is_valid_config(ConfigKind::ThrottledReplicas, "0:1,, 1:2,"));
-        assert!(is_valid_config(ConfigKind::ThrottledReplicas, "*,"));
-        assert!(!is_valid_config(ConfigKind::ThrottledReplicas, "*,0:1"));
+        check(
+            ConfigKind::ThrottledReplicas,
+            &["0:1,1:2", "0:1,, 1:2,", "*,"],
+            &["0:1,x", "*,0:1"],
+        );
     }
 
     /// The jars of 4.4.0 gave these answers.
     #[test]
     fn config_values_have_javas_syntax() {
-        let check = |kind, accepted: &[&str], refused: &[&str]| {
-            for value in accepted.iter().chain(refused) {
-                assert_eq!(
-                    is_valid_config(kind, value),
-                    accepted.contains(value),
-                    "{value:?}"
-                );
-            }
-        };
         check(
             ConfigKind::Number(-1, 99),
             &["+1", "١٢", "\u{1}1"],

@@ -21,7 +21,8 @@ use crate::request::{
     NewTopic, TopicProperties,
 };
 use crate::result::{
-    ControllerResult, WriteFailure, api_failure, check_record_limit, without_duplicates,
+    ControllerResult, ItemResult, OperationResult, WriteFailure, api_failure, check_record_limit,
+    refuse, without_duplicates,
 };
 use crate::rng::ControllerRng;
 use crate::topic_config::{check_topic_name, effective_config};
@@ -39,14 +40,16 @@ pub(crate) fn create_topics(
     heartbeats: &Heartbeats,
     rng: &mut ControllerRng,
     request: &CreateTopics,
-) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+) -> OperationResult {
     let (mut topics, mut refused) = without_duplicates(&request.topics, |spec| &spec.topic.name);
     // The server takes this topic out of the request, so its partitions do not count toward the limit
     // (`createTopics` in `4.4:core/…/server/ControllerApis.scala`).
     for spec in topics.extract_if(.., |spec| spec.topic.name == METADATA_TOPIC) {
         let text = "the name is reserved for the metadata log";
-        let error = ApiError::new(ErrorCode::InvalidRequest, text);
-        refused.push((spec.topic.name.clone(), Err(error)));
+        refused.push((
+            spec.topic.name.clone(),
+            refuse(ErrorCode::InvalidRequest, text),
+        ));
     }
     if view.rules.safeguards.new_topics_are_limited.is_present() {
         let sum: i64 = topics.iter().map(|spec| partition_count(view, spec)).sum();
@@ -59,7 +62,7 @@ pub(crate) fn create_topics(
         // This injected bug creates the topic, but responds with an error.
         let outcome = if mutant!(view.rules, NewTopicCalledFailed) && outcome.is_ok() {
             let text = "the topic is not created";
-            Err(ApiError::new(ErrorCode::InvalidReplicationFactor, text))
+            refuse(ErrorCode::InvalidReplicationFactor, text)
         } else {
             outcome
         };
@@ -69,10 +72,11 @@ pub(crate) fn create_topics(
         });
         records = check_record_limit(records)?;
     }
-    results.extend(refused.into_iter().filter_map(|(name, outcome)| {
-        let outcome = Err(outcome.err()?);
-        Some(CreatedTopic { name, outcome })
-    }));
+    results.extend(
+        refused
+            .into_iter()
+            .map(|(name, outcome)| CreatedTopic { name, outcome }),
+    );
     Ok((
         ControllerResult::for_execution(records, request.execution),
         ControllerResponse::TopicsCreated(results),
@@ -94,7 +98,7 @@ pub(crate) fn delete_topics(
         let outcome = match stable_state.and_then(|state| state.image().topics().by_name(name)) {
             None => {
                 let text = format!("there is no topic {name}");
-                Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, text))
+                refuse(ErrorCode::UnknownTopicOrPartition, text)
             }
             Some(topic) => removal_record(view, topic).map(|record| records.push(record)),
         };
@@ -114,22 +118,16 @@ pub(crate) fn delete_topics_by_id(
     stable_state: Option<&ControlState>,
     ids: &[Uuid],
 ) -> (ControllerResult, ControllerResponse) {
-    let (ids, duplicates) = without_duplicates(ids, |id| id);
+    let (ids, mut results) = without_duplicates(ids, |id| id);
     let mut records = Vec::new();
-    let mut results: Vec<_> = duplicates
-        .into_iter()
-        .filter_map(|(id, outcome)| Some((id, Err(outcome.err()?))))
-        .collect();
+
     for id in ids {
         let outcome = match stable_state.and_then(|state| state.image().topics().by_id(*id)) {
-            _ if *id == Uuid::ZERO => Err(ApiError::new(
+            _ if *id == Uuid::ZERO => refuse(
                 ErrorCode::InvalidRequest,
                 "a topic has neither a name nor an id",
-            )),
-            None => Err(ApiError::new(
-                ErrorCode::UnknownTopicId,
-                "no topic has this id",
-            )),
+            ),
+            None => refuse(ErrorCode::UnknownTopicId, "no topic has this id"),
             Some(topic) => removal_record(view, topic).map(|record| {
                 records.push(record);
                 topic.name().to_owned()
@@ -145,10 +143,10 @@ pub(crate) fn delete_topics_by_id(
 }
 
 /// The record that removes a topic of the committed state, unless an uncommitted record has removed it.
-fn removal_record(view: View<'_>, topic: &TopicImage) -> Result<VersionedRecord, ApiError> {
+fn removal_record(view: View<'_>, topic: &TopicImage) -> ItemResult<VersionedRecord> {
     if view.image().topics().by_id(topic.id()).is_none() {
         let text = format!("topic {} is deleted already", topic.name());
-        return Err(ApiError::new(ErrorCode::UnknownTopicId, text));
+        return refuse(ErrorCode::UnknownTopicId, text);
     }
     let record = RemoveTopicRecord {
         topic_id: topic.id(),
@@ -174,18 +172,18 @@ pub(crate) fn check_partition_count(sum: i64) -> Result<(), WriteFailure> {
     Ok(())
 }
 
-fn check_new_name(view: View<'_>, name: &str) -> Result<(), ApiError> {
+fn check_new_name(view: View<'_>, name: &str) -> ItemResult {
     if view.is_name_taken(name) {
         let text = format!("there is a topic {name}");
-        return Err(ApiError::new(ErrorCode::TopicAlreadyExists, text));
+        return refuse(ErrorCode::TopicAlreadyExists, text);
     }
     check_topic_name(name)?;
     let metric_name = normalized_name(name);
     match metric_name.and_then(|normalized| view.state.colliding_names.get(&normalized)) {
-        Some(_) => Err(ApiError::new(
+        Some(_) => refuse(
             ErrorCode::InvalidTopic,
             format!("metrics would not tell {name} from another topic"),
-        )),
+        ),
         None => Ok(()),
     }
 }
@@ -209,7 +207,7 @@ fn create_topic(
     rng: &mut ControllerRng,
     spec: &ConfiguredTopic,
     records: &mut Vec<VersionedRecord>,
-) -> Result<TopicProperties, ApiError> {
+) -> ItemResult<TopicProperties> {
     let name = &spec.topic.name;
     check_new_name(view, name)?;
     let config_records = new_topic_records(view, name, &spec.configs)?;
@@ -245,14 +243,14 @@ fn automatic_partitions(
     heartbeats: &Heartbeats,
     rng: &mut ControllerRng,
     topic: &NewTopic,
-) -> Result<Vec<PartitionRecord>, ApiError> {
+) -> ItemResult<Vec<PartitionRecord>> {
     if topic.replication_factor < -1 || topic.replication_factor == 0 {
         let text = "the replication factor has to be positive, or -1 for the default";
-        return Err(ApiError::new(ErrorCode::InvalidReplicationFactor, text));
+        return refuse(ErrorCode::InvalidReplicationFactor, text);
     }
     if topic.partitions < -1 || topic.partitions == 0 {
         let text = "the number of partitions has to be positive, or -1 for the default";
-        return Err(ApiError::new(ErrorCode::InvalidPartitions, text));
+        return refuse(ErrorCode::InvalidPartitions, text);
     }
     let or_default = |value: i32, default| if value == -1 { default } else { value };
     let count = or_default(topic.partitions, view.config.default_partitions);
@@ -271,7 +269,7 @@ pub(crate) fn place_partitions(
     rng: &mut ControllerRng,
     count: usize,
     factor: i32,
-) -> Result<Vec<Result<PartitionRecord, ApiError>>, ApiError> {
+) -> ItemResult<Vec<ItemResult<PartitionRecord>>> {
     let code = ErrorCode::InvalidReplicationFactor;
     let brokers = usable_brokers(view, heartbeats);
     let count = count.min(MAX_PLACED_PARTITIONS);
@@ -283,14 +281,11 @@ pub(crate) fn place_partitions(
     Ok(placement.into_iter().map(partition).collect())
 }
 
-fn manual_partitions(
-    view: View<'_>,
-    spec: &ConfiguredTopic,
-) -> Result<Vec<PartitionRecord>, ApiError> {
+fn manual_partitions(view: View<'_>, spec: &ConfiguredTopic) -> ItemResult<Vec<PartitionRecord>> {
     if (spec.topic.partitions, spec.topic.replication_factor) != (-1, -1) {
         let text =
             "with assignments, the number of partitions and the replication factor must be -1";
-        return Err(ApiError::new(ErrorCode::InvalidRequest, text));
+        return refuse(ErrorCode::InvalidRequest, text);
     }
     let factor = spec
         .assignments
@@ -306,7 +301,7 @@ fn manual_partitions(
         .eq(0..spec.assignments.len() as i32)
     {
         let text = "the partition indexes must count from 0, without gaps and repetitions";
-        return Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, text));
+        return refuse(ErrorCode::InvalidReplicaAssignment, text);
     }
     Ok(partitions.into_values().collect())
 }
@@ -316,14 +311,11 @@ pub(crate) fn assign_partition(
     view: View<'_>,
     replicas: &[i32],
     factor: usize,
-) -> Result<PartitionRecord, ApiError> {
+) -> ItemResult<PartitionRecord> {
     let code = ErrorCode::InvalidReplicaAssignment;
     check_replicas(view, replicas)?;
     if replicas.len() != factor {
-        return Err(ApiError::new(
-            code,
-            format!("the other partitions have {factor} replicas"),
-        ));
+        return refuse(code, format!("the other partitions have {factor} replicas"));
     }
     new_partition(view, replicas.to_vec()).ok_or_else(|| ApiError::new(code, NO_LEADER_MESSAGE))
 }

@@ -8,11 +8,13 @@ use releases::Rules;
 use releases::controller::MetadataVersionBeforeRecords;
 use releases::replication::EligibleLeaders;
 
-use crate::api_error::{ApiError, ErrorCode};
+use crate::api_error::ErrorCode;
+use crate::bootstrap::version_name;
 use crate::broker_partitions::TopicPartition;
 use crate::config::ControllerConfig;
 use crate::control_state::ControlState;
-use crate::result::WriteFailure;
+use crate::request::RequestError;
+use crate::result::{ItemResult, WriteFailure, refuse};
 
 /// Placeholder id for a replica whose broker has not reported its log directory yet (`DirectoryId.MIGRATING`).
 const MIGRATING: Uuid = Uuid::ZERO;
@@ -63,6 +65,19 @@ impl<'a> View<'a> {
         version.is_some_and(|version| self.rules.features.supports(version, capability))
     }
 
+    /// Refuses the operation `what` unless the metadata.version has the capability.
+    pub(crate) fn require(
+        self,
+        capability: Capability,
+        what: &'static str,
+    ) -> Result<(), WriteFailure> {
+        if self.supports(capability) {
+            return Ok(());
+        }
+        let version = version_name(self.rules.features, self.require_metadata_version()?);
+        Err(RequestError::UnsupportedVersion { version, what }.into())
+    }
+
     pub(crate) fn record_version(self, kind: RecordKind) -> i16 {
         let version = self.metadata_version();
         version
@@ -86,14 +101,14 @@ impl<'a> View<'a> {
         self,
         topic: &str,
         index: i32,
-    ) -> Result<(TopicPartition, &'a PartitionRecord), ApiError> {
+    ) -> ItemResult<(TopicPartition, &'a PartitionRecord)> {
         if let Some(topic) = self.image().topics().by_name(topic)
             && let Some(partition) = topic.partition(index)
         {
             return Ok((TopicPartition::new(topic.id(), index), partition));
         }
         let text = format!("there is no partition {index} of a topic {topic}");
-        Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, text))
+        refuse(ErrorCode::UnknownTopicOrPartition, text)
     }
 
     pub(crate) fn broker(self, id: i32) -> Option<&'a RegisterBrokerRecord> {

@@ -1,11 +1,11 @@
 //! Determines the `ZooKeeper` migration state when a Kafka 3.9 controller becomes active
 //! (`3.9:metadata/…/controller/ActivationRecordsGenerator.java`).
 
+use config::ZookeeperMigration;
 use records::feature::{Capability, FeatureTable, MetadataVersion};
 use records::metadata::{VersionedRecord, ZkMigrationStateRecord};
 
 use crate::bootstrap::version_name;
-use crate::config::ZkMigrationConfig;
 
 /// The cluster never used `ZooKeeper`, or its state is not decided yet.
 const NONE: i8 = 0;
@@ -22,38 +22,37 @@ pub(crate) fn is_in_progress(state: i8) -> bool {
 }
 
 /// The initial state of a new cluster, and the message to log.
-pub(crate) fn initial_state(config: ZkMigrationConfig) -> (i8, &'static str) {
-    match config {
-        ZkMigrationConfig::Disabled => (
+pub(crate) fn initial_state(config: ZookeeperMigration) -> ZkStep {
+    let (state, text) = match config {
+        ZookeeperMigration::Disabled => (
             NONE,
             "the ZooKeeper migration state NONE is written, as for any new cluster",
         ),
-        ZkMigrationConfig::Enabled => (
+        ZookeeperMigration::Enabled => (
             PRE_MIGRATION,
             "pre-migration mode: until ZooKeeper's metadata has been taken over, nothing else may be written",
         ),
+    };
+    ZkStep {
+        record: Some(state_record(state)),
+        messages: vec![text.to_owned()],
     }
 }
 
-/// The inputs that decide how a migration continues when a controller becomes active on a non-empty log.
-pub(crate) struct MigrationContext {
-    pub(crate) config: ZkMigrationConfig,
-    pub(crate) features: &'static FeatureTable,
-    pub(crate) version: MetadataVersion,
-    /// The state of the migration in the log.
-    pub(crate) state: i8,
+/// What an activation writes and logs about the migration from `ZooKeeper`.
+#[derive(Default)]
+pub(crate) struct ZkStep {
+    pub(crate) record: Option<VersionedRecord>,
+    pub(crate) messages: Vec<String>,
 }
 
 /// Returns the state record to write, if any, and the log messages for an activation on a non-empty log. An error is fatal.
 pub(crate) fn continue_migration(
-    context: &MigrationContext,
-) -> Result<(Option<VersionedRecord>, Vec<String>), String> {
-    let MigrationContext {
-        config,
-        features,
-        version,
-        state,
-    } = *context;
+    config: ZookeeperMigration,
+    features: &FeatureTable,
+    version: MetadataVersion,
+    state: i8,
+) -> Result<ZkStep, String> {
     let name = version_name(features, version);
     let mut messages = Vec::new();
     if version == features.minimum_supported {
@@ -61,14 +60,17 @@ pub(crate) fn continue_migration(
             "the log names no metadata.version and is read as {name}"
         ));
     }
-    let is_enabled = config == ZkMigrationConfig::Enabled;
+    let is_enabled = config == ZookeeperMigration::Enabled;
     if !features.supports(version, Capability::ZkMigration) {
         return if is_enabled {
             Err(format!(
                 "the cluster is at metadata.version {name}, which does not support it"
             ))
         } else {
-            Ok((None, messages))
+            Ok(ZkStep {
+                record: None,
+                messages,
+            })
         };
     }
     messages.push(format!(
@@ -94,11 +96,7 @@ pub(crate) fn continue_migration(
                 "the migration is completed, since zookeeper.metadata.migration.enable is false"
                     .to_owned(),
             );
-            let state_record = ZkMigrationStateRecord {
-                zk_migration_state: POST_MIGRATION,
-                ..Default::default()
-            };
-            record = Some(VersionedRecord::new(0, state_record));
+            record = Some(state_record(POST_MIGRATION));
         }
         POST_MIGRATION if is_enabled => messages.push(
             "zookeeper.metadata.migration.enable has no effect, since the migration is completed"
@@ -111,7 +109,7 @@ pub(crate) fn continue_migration(
             ));
         }
     }
-    Ok((record, messages))
+    Ok(ZkStep { record, messages })
 }
 
 fn state_name(state: i8) -> &'static str {
@@ -122,4 +120,12 @@ fn state_name(state: i8) -> &'static str {
         POST_MIGRATION => "POST_MIGRATION",
         _ => "ZK",
     }
+}
+
+fn state_record(zk_migration_state: i8) -> VersionedRecord {
+    let record = ZkMigrationStateRecord {
+        zk_migration_state,
+        ..Default::default()
+    };
+    VersionedRecord::new(0, record)
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use config::ServerConfig;
-use config::meta_properties::{self, MetaProperties};
+use config::meta_properties::{self, MetaFile, MetaProperties};
 use disk::{Disk, DiskError};
 use records::{NodeId, Uuid};
 use releases::storage::UnreadableDirectory;
@@ -96,23 +96,8 @@ impl DirectoryScan {
     }
 }
 
-pub(crate) enum MetaFile {
-    Missing,
-    Unreadable(String),
-    Valid(MetaProperties),
-}
-
 pub(crate) fn read_meta(directory: &str, disk: &mut impl Disk) -> Result<MetaFile, DiskError> {
-    let file = meta_properties_path(directory);
-    match disk.read(&file) {
-        Ok(bytes) => Ok(match MetaProperties::parse(&file, &bytes) {
-            Ok(meta) => MetaFile::Valid(meta),
-            Err(corrupt) => MetaFile::Unreadable(corrupt.to_string()),
-        }),
-        Err(DiskError::NotFound { .. }) => Ok(MetaFile::Missing),
-        Err(DiskError::Crash) => Err(DiskError::Crash),
-        Err(error) => Ok(MetaFile::Unreadable(error.to_string())),
-    }
+    MetaFile::read(disk, &meta_properties_path(directory))
 }
 
 fn meta_properties_path(directory: &str) -> String {

@@ -1,9 +1,9 @@
 //! Parses the voters in `--initial-controllers`: `ID@HOST:PORT:DIRECTORY-ID`, separated by commas.
 
 use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, Ipv6Addr};
+use std::net::Ipv6Addr;
 
-use config::parse_java_integer;
+use config::{parse_java_integer, parse_java_ipv4};
 use determinism::java::HashTable;
 use records::control::{KRaftVersionFeature, Voter, VoterEndpoint, VotersRecord};
 use records::{NodeId, Uuid};
@@ -122,26 +122,6 @@ fn normalize_host(host: &str) -> String {
     parse_java_ipv4(host).map_or_else(|| host.to_owned(), |address| address.to_string())
 }
 
-/// Reads an IPv4 address of one to four decimal numbers. The last number fills the remaining part of the 32 bits. See
-/// Java 17, `sun.net.util.IPAddressUtil.textToNumericFormatV4`.
-fn parse_java_ipv4(text: &str) -> Option<Ipv4Addr> {
-    let is_numeric = |byte: u8| byte.is_ascii_digit() || byte == b'.';
-    if text.len() > 15 || !text.bytes().all(is_numeric) {
-        return None;
-    }
-    let numbers: Option<Vec<u64>> = text.split('.').map(|number| number.parse().ok()).collect();
-    let numbers = numbers.filter(|numbers| numbers.len() <= 4)?;
-    let (last, octets) = numbers.split_last()?;
-    let last_bits = 32 - 8 * octets.len() as u32;
-    if octets.iter().any(|octet| *octet > 255) || *last >= 1 << last_bits {
-        return None;
-    }
-    let high = octets.iter().fold(0, |high, octet| (high << 8) | octet);
-    u32::try_from((high << last_bits) | last)
-        .ok()
-        .map(Ipv4Addr::from)
-}
-
 /// The record for the zero checkpoint, with the voters in the order of Kafka's hash maps. Each has one endpoint, for the first controller listener.
 pub(crate) fn voters_record(voters: &DynamicVoters, listener_name: &str) -> VotersRecord {
     let mut ordered: Vec<_> = voters.values().collect();
@@ -197,15 +177,21 @@ mod tests {
 
     #[test]
     fn errors_describe_the_problem() {
-        let problem = |text: &str| parse(text).unwrap_err().to_string();
-        assert!(problem("").contains("no voter given"));
-        assert!(problem("1:host:9093:x").contains("no `@`"));
-        assert!(problem("-1@host:9093:x").contains("negative"));
-        assert!(problem("1@host").contains("no `:` after the host"));
-        assert!(problem("1@[::1:9093").contains("no `]`"));
-        assert!(problem("1@host:70000:x").contains("not a port"));
-        assert!(problem("1@host:9093:x").contains("directory id"));
-        assert!(problem(&format!("1@a:1:{DIRECTORY},1@b:2:{DIRECTORY}")).contains("twice"));
+        for (text, expected) in [
+            ("", "no voter given"),
+            ("1:host:9093:x", "no `@`"),
+            ("-1@host:9093:x", "negative"),
+            ("1@host", "no `:` after the host"),
+            ("1@[::1:9093", "no `]`"),
+            ("1@host:70000:x", "not a port"),
+            ("1@host:9093:x", "directory id"),
+            (&format!("1@a:1:{DIRECTORY},1@b:2:{DIRECTORY}"), "twice"),
+        ] {
+            assert!(
+                parse(text).unwrap_err().to_string().contains(expected),
+                "{text}"
+            );
+        }
     }
 
     #[test]

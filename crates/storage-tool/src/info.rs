@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use config::ServerConfig;
-use config::meta_properties::{MetaProperties, MetaPropertiesVersion};
+use config::meta_properties::{MetaFile, MetaProperties, MetaPropertiesVersion};
 use disk::{Disk, DiskError};
 
-use crate::directory_scan::{MetaFile, read_meta};
+use crate::directory_scan::read_meta;
 
 /// The output of `kafka-storage info`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -171,7 +171,7 @@ impl ServerConfig {
     }
 
     /// The advertised listeners, or else the bound ones, without those of the controller.
-    pub(super) fn advertised_broker_listeners(&self) -> impl Iterator<Item = &Listener> {
+    pub fn advertised_broker_listeners(&self) -> impl Iterator<Item = &Listener> {
         let advertised = self.advertised_listeners.as_ref();
         let listeners = advertised.unwrap_or(&self.listeners).iter();
         listeners.filter(|listener| !self.is_controller_listener(listener))

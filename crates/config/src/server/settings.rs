@@ -115,21 +115,13 @@ impl MetadataLogSettings {
     }
 }
 
-/// Whether partitions return to their preferred leaders automatically.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LeaderRebalance {
-    Disabled,
-    Enabled,
-}
-
 /// Topic defaults and preferred leader election. Each field is named after its key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicSettings {
     pub default_replication_factor: i32,
     pub num_partitions: i32,
-    /// `auto.leader.rebalance.enable`
-    pub auto_leader_rebalance: LeaderRebalance,
-    pub leader_imbalance_check_interval_seconds: i64,
+    /// `leader.imbalance.check.interval.seconds`; `None` if `auto.leader.rebalance.enable` is false.
+    pub leader_imbalance_check_interval_seconds: Option<i64>,
 }
 
 impl TopicSettings {
@@ -137,13 +129,9 @@ impl TopicSettings {
         TopicSettings {
             default_replication_factor: values.int("default.replication.factor", 1),
             num_partitions: values.int("num.partitions", 1),
-            auto_leader_rebalance: values.select_by_flag(
-                "auto.leader.rebalance.enable",
-                LeaderRebalance::Disabled,
-                LeaderRebalance::Enabled,
-            ),
             leader_imbalance_check_interval_seconds: values
-                .long("leader.imbalance.check.interval.seconds"),
+                .is_enabled("auto.leader.rebalance.enable")
+                .then(|| values.long("leader.imbalance.check.interval.seconds")),
         }
     }
 }

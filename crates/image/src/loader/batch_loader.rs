@@ -2,7 +2,7 @@
 //! (`4.4:metadata/…/image/loader/MetadataBatchLoader.java`).
 
 use raft_log::batch::Batch;
-use records::metadata::{MetadataRecord, RemoveUserScramCredentialRecord, VersionedRecord};
+use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::controller::OpenTransactionRecords;
 use releases::loader::{AbortedRecords, RecordSeen};
 use releases::{Mutants, Rules, mutant};
@@ -10,7 +10,7 @@ use releases::{Mutants, Rules, mutant};
 use super::delta_bugs::DeltaBugs;
 use super::fault::{LoadingFault, RecordFault};
 use super::publication::{Manifest, Publication};
-use crate::{Alignment, Delta, Dialect, MetadataImage, Provenance};
+use crate::{Alignment, Delta, Dialect, MetadataImage, Part, Provenance};
 
 /// The state of the metadata transaction (KIP-868) in the records loaded so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,9 +48,8 @@ pub struct BatchLoader {
     pending_image: MetadataImage,
     delta: Delta,
     delta_bugs: DeltaBugs,
-    last_offset: i64,
-    last_epoch: i32,
-    last_log_time_ms: i64,
+    /// The last record so far. The alignment is set at each publication.
+    provenance: Provenance,
     bytes: u64,
     batch_count: usize,
     transaction: TransactionState,
@@ -69,9 +68,7 @@ impl BatchLoader {
             pending_image: MetadataImage::empty(),
             delta: Delta::default(),
             delta_bugs: DeltaBugs::new(&rules.safeguards),
-            last_offset: Provenance::EMPTY.last_contained_offset,
-            last_epoch: Provenance::EMPTY.last_contained_epoch,
-            last_log_time_ms: Provenance::EMPTY.last_contained_log_time_ms,
+            provenance: Provenance::EMPTY,
             bytes: 0,
             batch_count: 0,
             transaction: TransactionState::None,
@@ -103,9 +100,7 @@ impl BatchLoader {
         };
         self.delta = Delta::default();
         self.delta_bugs.clear();
-        self.last_offset = provenance.last_contained_offset;
-        self.last_epoch = provenance.last_contained_epoch;
-        self.last_log_time_ms = provenance.last_contained_log_time_ms;
+        self.provenance = *provenance;
         self.bytes = 0;
         self.batch_count = 0;
         self.transaction = TransactionState::None;
@@ -121,8 +116,8 @@ impl BatchLoader {
         on_fault: &mut dyn FnMut(LoadingFault) -> Result<(), LoadingFault>,
         publish: &mut dyn FnMut(&BatchLoader, Publication) -> Result<(), LoadingFault>,
     ) -> Result<(), LoadingFault> {
-        self.last_log_time_ms = batch.base_timestamp();
-        self.last_epoch = batch.leader_epoch();
+        self.provenance.last_contained_log_time_ms = batch.base_timestamp();
+        self.provenance.last_contained_epoch = batch.leader_epoch();
         for (index, record) in records.iter().enumerate() {
             let offset = batch.base_offset() + index as i64;
             if index == 2 && mutant!(self.mutants, LoaderSkipsARecord) {
@@ -141,9 +136,9 @@ impl BatchLoader {
                 self.publish_image(alignment, publish)?;
                 self.transaction = TransactionState::Started;
             }
-            self.last_offset = offset;
+            self.provenance.last_contained_offset = offset;
         }
-        self.last_offset = batch.last_offset();
+        self.provenance.last_contained_offset = batch.last_offset();
         self.bytes += batch.size() as u64;
         self.batch_count += 1;
         Ok(())
@@ -190,10 +185,8 @@ impl BatchLoader {
         publish: &mut dyn FnMut(&BatchLoader, Publication) -> Result<(), LoadingFault>,
     ) -> Result<(), LoadingFault> {
         let provenance = Provenance {
-            last_contained_offset: self.last_offset,
-            last_contained_epoch: self.last_epoch,
-            last_contained_log_time_ms: self.last_log_time_ms,
             alignment,
+            ..self.provenance
         };
         self.delta_bugs.finish(&self.image, &mut self.pending_image);
         let publication = Publication {
@@ -248,8 +241,13 @@ impl BatchLoader {
                     && let Some(next) = record.record.metadata_version()
                     && let Some(current) = self.pending_image.features().metadata_version()
                     && next != current
+                    && !self.pending_image.scram.is_empty()
                 {
-                    self.drop_all_scram_credentials(dialect)?;
+                    let image = &mut self.pending_image;
+                    for mechanism in 0..=2 {
+                        image.scram.remove_mechanism(mechanism, &mut image.hash);
+                    }
+                    self.delta.touch(Part::Scram);
                 }
                 Ok(self.delta_bugs.apply(
                     &self.image,
@@ -260,20 +258,6 @@ impl BatchLoader {
                 )?)
             }
         }
-    }
-
-    fn drop_all_scram_credentials(&mut self, dialect: &Dialect) -> Result<(), RecordFault> {
-        for credential in self.pending_image.scram().clone().iter() {
-            let removal = RemoveUserScramCredentialRecord {
-                name: credential.name.clone(),
-                mechanism: credential.mechanism,
-                ..Default::default()
-            };
-            let removal = VersionedRecord::new(0, removal);
-            self.pending_image
-                .apply(&removal, dialect, &mut self.delta)?;
-        }
-        Ok(())
     }
 
     fn close_transaction(

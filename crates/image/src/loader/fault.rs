@@ -11,6 +11,21 @@ pub enum FaultPolicy {
     Logged,
 }
 
+impl FaultPolicy {
+    /// Returns a fatal fault as an error, and adds any other to `logged`.
+    pub(super) fn handle(
+        self,
+        fault: LoadingFault,
+        logged: &mut Vec<LoadingFault>,
+    ) -> Result<(), LoadingFault> {
+        if self == FaultPolicy::Fatal {
+            return Err(fault);
+        }
+        logged.push(fault);
+        Ok(())
+    }
+}
+
 /// Why metadata could not be loaded or published.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LoadingFault {

@@ -177,17 +177,11 @@ impl Loader {
 
     fn handle_fault(&mut self, fault: LoadingFault) -> Result<(), LoadingFault> {
         self.cache.detach();
-        match self.config.fault_policy {
-            FaultPolicy::Fatal => {
-                self.closed = true;
-                self.queue.clear();
-                Err(fault)
-            }
-            FaultPolicy::Logged => {
-                self.faults.push(fault);
-                Ok(())
-            }
+        if self.config.fault_policy == FaultPolicy::Fatal {
+            self.closed = true;
+            self.queue.clear();
         }
+        self.config.fault_policy.handle(fault, &mut self.faults)
     }
 
     fn process_event(
@@ -266,42 +260,26 @@ impl Loader {
         let uncached_batches = self.load_cached_prefix(now, &commit.batches, raft)?;
         let policy = self.config.fault_policy;
         let mut logged_faults = Vec::new();
-        let mut on_fault = |fault| match policy {
-            FaultPolicy::Fatal => Err(fault),
-            FaultPolicy::Logged => {
-                logged_faults.push(fault);
-                Ok(())
-            }
-        };
+        let mut on_fault = |fault| policy.handle(fault, &mut logged_faults);
         let mut batch_loader = self.batch_loader.clone();
         let dialect = self.dialect;
-        let mut result = Ok(());
-        for batch in uncached_batches {
-            let records =
-                match decode_records_cached(batch, Schemas::for_features(dialect.features)) {
-                    Ok(records) => records,
-                    Err(error) => {
-                        result = Err(LoadingFault::UnreadableBatch {
-                            image_offset: self.provenance.last_contained_offset,
-                            reason: error.to_string(),
-                        });
-                        break;
-                    }
+        let mut load_all = || {
+            for batch in uncached_batches {
+                let records = decode_records_cached(batch, Schemas::for_features(dialect.features));
+                let records = records.map_err(|error| LoadingFault::UnreadableBatch {
+                    image_offset: self.provenance.last_contained_offset,
+                    reason: error.to_string(),
+                })?;
+                let mut publish = |loader: &BatchLoader, publication| {
+                    self.maybe_publish(now, loader.has_seen_record(), publication, raft)
                 };
-            let mut publish = |loader: &BatchLoader, publication| {
-                self.maybe_publish(now, loader.has_seen_record(), publication, raft)
-            };
-            result =
-                batch_loader.load_batch(batch, &records, &dialect, &mut on_fault, &mut publish);
-            if result.is_err() {
-                break;
+                batch_loader.load_batch(batch, &records, &dialect, &mut on_fault, &mut publish)?;
             }
-        }
-        if result.is_ok() {
-            result = batch_loader.maybe_flush(&mut |loader, publication| {
+            batch_loader.maybe_flush(&mut |loader, publication| {
                 self.maybe_publish(now, loader.has_seen_record(), publication, raft)
-            });
-        }
+            })
+        };
+        let result = load_all();
         self.batch_loader = batch_loader;
         self.faults.extend(logged_faults);
         result

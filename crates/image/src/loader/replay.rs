@@ -68,10 +68,7 @@ impl LoadedSnapshot {
                             last_contained_offset,
                             reason,
                         };
-                        match policy {
-                            FaultPolicy::Fatal => return Err(fault),
-                            FaultPolicy::Logged => logged_faults.push(fault),
-                        }
+                        policy.handle(fault, &mut logged_faults)?;
                     }
                     index += 1;
                 }

@@ -70,16 +70,6 @@ impl ConfigsImage {
             .map(|(resource, _)| resource)
     }
 
-    /// All resources except topics. The iterator skips topics without visiting them, since there can be very many.
-    pub fn non_topic_resources(&self) -> impl Iterator<Item = &Resource> {
-        let [topics, after_topics]: [Resource; 2] =
-            [TOPIC, TOPIC + 1].map(|kind| (kind, Arc::default()));
-        self.resources
-            .range(..topics)
-            .chain(self.resources.range(after_topics..))
-            .map(|(resource, _)| resource)
-    }
-
     pub fn is_empty(&self) -> bool {
         self.resources.is_empty()
     }

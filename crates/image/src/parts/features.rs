@@ -1,5 +1,7 @@
 //! Finalized features (`4.4:metadata/…/image/FeaturesImage.java`, `FeaturesDelta.java`).
 
+use std::collections::BTreeMap;
+
 use determinism::java::{HashTable, hash_string};
 use imbl::OrdMap;
 use records::feature::{
@@ -40,6 +42,15 @@ impl FeaturesImage {
             .map(|(name, level)| (name.as_str(), *level))
     }
 
+    /// All levels by name, with `version` as the level of metadata.version.
+    pub fn levels_with(&self, version: Option<MetadataVersion>) -> BTreeMap<String, i16> {
+        let version = version.map(|version| (METADATA_VERSION, version.0));
+        let levels = self.levels().chain(version);
+        levels
+            .map(|(name, level)| (name.to_owned(), level))
+            .collect()
+    }
+
     /// The state of the migration from `ZooKeeper`. 0: none; 1: migration; 2: pre-migration; 3: post-migration; 4: `ZooKeeper` mode.
     pub fn zk_migration_state(&self) -> i8 {
         self.zk_migration_state
@@ -49,17 +60,20 @@ impl FeaturesImage {
         self.level(ELIGIBLE_LEADER_REPLICAS_VERSION) >= 1
     }
 
-    /// The contribution of the features to the hash of the image.
-    pub(crate) fn hash(&self) -> u64 {
-        let mut hash = 0;
-        let version = self.metadata_version.map(|v| v.0);
-        rehash(&mut hash, METADATA_VERSION, None, version);
-        let zk_state = nonzero_state(self.zk_migration_state);
-        rehash(&mut hash, ZK_STATE_HASH_KEY, None, zk_state);
-        for (name, level) in self.levels() {
-            rehash(&mut hash, name, None, Some(level));
+    /// A copy with only the metadata.version and the migration state, whose entries are added to `hash`.
+    pub(crate) fn without_levels(&self, hash: &mut u64) -> Self {
+        let version = self.metadata_version.map(|version| version.0);
+        rehash(hash, METADATA_VERSION, None, version);
+        rehash(
+            hash,
+            ZK_STATE_HASH_KEY,
+            None,
+            nonzero_state(self.zk_migration_state),
+        );
+        FeaturesImage {
+            levels: OrdMap::new(),
+            ..*self
         }
-        hash
     }
 
     pub fn is_empty(&self) -> bool {

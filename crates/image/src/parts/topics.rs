@@ -209,50 +209,29 @@ impl TopicsImage {
         delta: &mut Delta,
         hash: &mut u64,
     ) -> Result<(), ApplyError> {
-        let ids: Vec<Uuid> = if record.topic_name.is_empty() {
-            self.by_id.keys().copied().collect()
+        let topics = if record.topic_name.is_empty() {
+            self.iter().cloned().collect()
         } else {
             let name = record.topic_name.clone();
-            let Some(id) = self.by_name.get(name.as_str()) else {
+            let Some(topic) = self.by_name(&name) else {
                 let record = "ClearElrRecord";
                 return Err(ApplyError::UnknownTopic { name, record });
             };
-            vec![*id]
+            vec![topic.clone()]
         };
-        for id in ids {
-            self.clear_topic_elr(id, delta, hash)?;
-        }
-        Ok(())
-    }
-
-    fn clear_topic_elr(
-        &mut self,
-        id: Uuid,
-        delta: &mut Delta,
-        hash: &mut u64,
-    ) -> Result<(), ApplyError> {
-        let Some(topic) = self.by_id.get(&id) else {
-            return Ok(());
-        };
-        let has_elr = |partition: &&PartitionRecord| {
-            partition.eligible_leader_replicas.is_some() || partition.last_known_elr.is_some()
-        };
-        let partitions: Vec<i32> = topic
-            .partitions()
-            .filter(has_elr)
-            .map(|p| p.partition_id)
-            .collect();
-        for partition_id in partitions {
-            let change = PartitionChangeRecord {
-                partition_id,
-                topic_id: id,
-                leader: NO_LEADER_CHANGE,
-                leader_recovery_state: NO_RECOVERY_STATE_CHANGE,
-                eligible_leader_replicas: Some(Vec::new()),
-                last_known_elr: Some(Vec::new()),
-                ..Default::default()
-            };
-            self.change_partition(&change, delta, hash)?;
+        for partition in topics.iter().flat_map(TopicImage::partitions) {
+            if partition.eligible_leader_replicas.is_some() || partition.last_known_elr.is_some() {
+                let change = PartitionChangeRecord {
+                    partition_id: partition.partition_id,
+                    topic_id: partition.topic_id,
+                    leader: NO_LEADER_CHANGE,
+                    leader_recovery_state: NO_RECOVERY_STATE_CHANGE,
+                    eligible_leader_replicas: Some(Vec::new()),
+                    last_known_elr: Some(Vec::new()),
+                    ..Default::default()
+                };
+                self.change_partition(&change, delta, hash)?;
+            }
         }
         Ok(())
     }

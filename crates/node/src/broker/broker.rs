@@ -6,7 +6,7 @@ use image::{LoadingFault, MetadataImage};
 use protocol::controller::{
     AlterPartition, AssignReplicas, BrokerRegistration, Endpoint, TopicAddressing,
 };
-use quorum_controller::{ControllerRequest, ControllerResponse, RequestError};
+use quorum_controller::{ControllerRequest, ControllerResponse, RequestError, advertised_features};
 use records::feature::{Capability, FeatureTable, UnstableFeatureVersions, VersionRange};
 use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, Uuid};
@@ -49,17 +49,6 @@ pub struct Broker {
     warnings: Vec<String>,
 }
 
-/// The feature ranges that a broker of a release registers.
-pub fn broker_features(
-    rules: &Rules,
-    unstable: UnstableFeatureVersions,
-) -> Vec<(String, VersionRange)> {
-    let features = rules.features.supported_features(unstable).into_iter();
-    features
-        .map(|(name, range)| (name.to_owned(), range))
-        .collect()
-}
-
 impl Broker {
     /// Starts the broker of a node. `directories` has the path and id of each readable directory in `log.dirs`.
     pub(crate) fn start(
@@ -73,18 +62,16 @@ impl Broker {
         let log_dirs = LogDirs::new(server.node_id, directories, server.log_dirs.len());
         let mut log_dir_ids = log_dirs.ids(|_, _| true);
         log_dir_ids.sort_unstable();
-        let listeners = server
-            .advertised_listeners
-            .as_ref()
-            .unwrap_or(&server.listeners)
-            .iter();
-        let listeners =
-            listeners.filter(|listener| !server.controller_listener_names.contains(&listener.name));
+
         let registration = BrokerRegistration {
             broker_id: server.node_id,
             incarnation_id,
-            endpoints: listeners.cloned().map(endpoint_of).collect(),
-            features: broker_features(&rules, server.unstable_feature_versions),
+            endpoints: server
+                .advertised_broker_listeners()
+                .cloned()
+                .map(endpoint_of)
+                .collect(),
+            features: advertised_features(&rules, server.unstable_feature_versions),
             rack: None,
             log_dirs: log_dir_ids,
             previous_epoch: log_dirs.previous_epoch(disk)?,
@@ -143,7 +130,7 @@ impl Broker {
             incarnation_id: new_ids[0],
             endpoints: endpoints.collect(),
             features: match &rules {
-                Some(rules) => broker_features(rules, UnstableFeatureVersions::Disabled),
+                Some(rules) => advertised_features(rules, UnstableFeatureVersions::Disabled),
                 None => registered_features.collect(),
             },
             rack: None,

@@ -28,7 +28,7 @@ pub enum BrokerFault {
     TopicId { path: String },
     /// All log directories are offline, or a simulated crash interrupted a disk operation.
     #[error("all log directories have failed: {0}")]
-    Disk(DiskError),
+    Disk(#[from] DiskError),
 }
 
 impl From<&BrokerFault> for ExitReason {

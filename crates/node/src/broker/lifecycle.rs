@@ -87,12 +87,6 @@ impl Lifecycle {
         rules: Option<&Rules>,
         now: Time,
     ) -> Self {
-        let heartbeat_interval = config
-            .quorum
-            .broker_heartbeat_interval_ms
-            .max(1)
-            .unsigned_abs();
-        let heartbeat_interval = Time::from_millis(heartbeat_interval.into());
         let timeout = config.lines.get("initial.broker.registration.timeout.ms");
         let timeout = timeout.and_then(|ms| ms.trim().parse::<u32>().ok());
         Lifecycle {
@@ -103,7 +97,7 @@ impl Lifecycle {
             channel: RequestChannel::new(Timeouts::of(Channel::Heartbeat, config)),
             sent: None,
             acknowledged: None,
-            heartbeat_interval,
+            heartbeat_interval: Channel::Heartbeat.retry_timeout(config),
             registration_deadline: now
                 + Time::from_millis(timeout.map_or(DEFAULT_REGISTRATION_TIMEOUT_MS, u64::from)),
             is_registered: false,

@@ -108,9 +108,8 @@ impl LogDirs {
     ) -> Result<(), BrokerFault> {
         self.for_each_online(|dirs, index| {
             let dir = dirs.dirs[index].path.clone();
-            remove_if_exists(disk, &path::join(&dir, CLEAN_SHUTDOWN_FILE))
-                .map_err(BrokerFault::Disk)?;
-            let entries = disk.list(&dir).map_err(BrokerFault::Disk)?;
+            remove_if_exists(disk, &path::join(&dir, CLEAN_SHUTDOWN_FILE))?;
+            let entries = disk.list(&dir)?;
             let is_checkpoint =
                 |entry: &Entry| offset_checkpoint::FILE_NAMES.contains(&entry.name.as_str());
             for entry in entries {
@@ -145,10 +144,10 @@ impl LogDirs {
         stray_id: Uuid,
     ) -> Result<(), BrokerFault> {
         let file = path::join(&folder, partition_metadata::FILE_NAME);
-        let bytes = read_if_exists(disk, &file).map_err(BrokerFault::Disk)?;
+        let bytes = read_if_exists(disk, &file)?;
         let metadata = match bytes.map(|bytes| PartitionMetadata::parse(&file, &bytes)) {
             // If the folder has no other file, ignore the damage: the simulator, unlike Kafka, can leave this file half written.
-            Some(Err(damage)) if disk.list(&folder).map_err(BrokerFault::Disk)?.len() > 1 => {
+            Some(Err(damage)) if disk.list(&folder)?.len() > 1 => {
                 return Err(unreadable_topic_id(file, &damage));
             }
             parsed => parsed.and_then(Result::ok),
@@ -325,7 +324,7 @@ fn read_checkpoint<T>(
     path: String,
     parse: fn(&str, &Bytes) -> Result<T, Corrupt>,
 ) -> Result<(), BrokerFault> {
-    let bytes = read_if_exists(disk, &path).map_err(BrokerFault::Disk)?;
+    let bytes = read_if_exists(disk, &path)?;
     match bytes.map(|bytes| parse(&path, &bytes)) {
         Some(Err(corrupt)) => Err(read_error(path, &corrupt)),
         _ => Ok(()),

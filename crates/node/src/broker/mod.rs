@@ -13,7 +13,7 @@ mod log_dirs;
 mod metadata_checks;
 mod replicas;
 
-pub use broker::{Broker, broker_features};
+pub use broker::Broker;
 pub use fault::BrokerFault;
 pub use lifecycle::BrokerState;
 pub use replicas::IsrExpansions;

@@ -13,13 +13,13 @@ use protocol::wire::frame::{Frame, RequestHeader, SIZE_BYTES};
 use protocol::wire::{Api, Message, version_between};
 use quorum_controller::{ControllerRegistration, ControllerRequest, RequestError};
 use raft::Address;
-use raft::message::{ApiKey, Errors, Request, Response};
+use raft::message::{ApiKey, Errors, Request};
 use records::NodeId;
 use releases::{Rules, controller_api_versions};
 
 use super::driver::{DriverError, Input};
 use crate::controller_channel::{ChannelAction, RequestChannel, Timeouts};
-use crate::requester::{ControllerRequester, Requester};
+use crate::requester::{ControllerRequester, RaftRequester};
 use crate::{Channel, Destination, HandledRequest, Payload, RequestId, Sender, Thread, Versions};
 
 /// The timeout of admin requests whose schema has no default. Kafka expires a request with a timeout of 0 at once.
@@ -419,19 +419,13 @@ impl MessageBridge {
 
 /// The error response that the sender's network client synthesizes when version negotiation fails.
 fn unsupported_version(sender: Sender<'_>, request: &Payload) -> Option<(Destination, Payload)> {
-    let (node, connection) = (sender.node, sender.connection);
     if let Payload::RaftRequest {
         correlation_id,
         request,
     } = request
     {
-        let requester = Requester {
-            node,
-            connection,
-            correlation_id: *correlation_id,
-        };
         return Some(
-            requester.respond(Response::failed(request.api(), Errors::UNSUPPORTED_VERSION)),
+            RaftRequester::new(sender, *correlation_id).unsupported_version(request.api()),
         );
     }
     let reason = "the node has no version of this request that can express it";
@@ -439,6 +433,6 @@ fn unsupported_version(sender: Sender<'_>, request: &Payload) -> Option<(Destina
         quorum_controller::ErrorCode::UnsupportedVersion,
         reason,
     );
-    ControllerRequester::new(node, connection, request.request_id()?)
+    ControllerRequester::new(sender, request.request_id()?)
         .respond(Err(RequestError::Refused(error)))
 }

@@ -6,8 +6,10 @@ use records::metadata::{
 
 use crate::bootstrap::BootstrapMetadata;
 use crate::result::Atomicity;
+use crate::zk_migration::ZkStep;
 
 /// The steps of an activation. The fields from `abort` on are in the order of their records.
+#[derive(Default)]
 pub(super) struct Plan<'a> {
     /// The name of the metadata.version that applies.
     pub(super) version: String,
@@ -24,34 +26,14 @@ pub(super) struct Plan<'a> {
 }
 
 /// Whether a metadata.version has metadata transactions.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Transactions {
     Supported,
+    #[default]
     Unsupported,
 }
 
-/// What an activation writes and logs about the migration from `ZooKeeper`.
-#[derive(Default)]
-pub(super) struct ZkStep {
-    pub(super) record: Option<VersionedRecord>,
-    pub(super) messages: Vec<String>,
-}
-
 impl Plan<'_> {
-    pub(super) fn empty(version: String, transactions: Transactions) -> Self {
-        Plan {
-            version,
-            transactions,
-            bootstrap: None,
-            abort: false,
-            begin: false,
-            records: Vec::new(),
-            zk: ZkStep::default(),
-            elr_config: None,
-            end: false,
-        }
-    }
-
     /// The bootstrap records are committed all or none. Without a transaction, only a single batch ensures that.
     pub(super) fn atomicity(&self) -> Atomicity {
         match (self.bootstrap, self.transactions) {

@@ -15,7 +15,7 @@ use determinism::{Rng, Time};
 pub use event::EventKind;
 use image::{Dialect, FaultPolicy, MetadataImage, ReplayCache};
 use listener::{Event, RaftClient};
-use records::feature::{METADATA_VERSION, MetadataVersion};
+use records::feature::MetadataVersion;
 use releases::Rules;
 use releases::replication::SessionTracking;
 
@@ -75,12 +75,6 @@ pub struct Controller {
     last_request: LastRequest,
     halted: bool,
     cache: ReplayCache,
-}
-
-/// The mutable state, besides the metadata, that request handlers need on the active controller.
-struct ActiveState<'a> {
-    heartbeats: &'a mut Heartbeats,
-    rng: &'a mut ControllerRng,
 }
 
 impl Controller {
@@ -178,7 +172,7 @@ impl Controller {
         let id = RequestId(self.next_request_id);
         self.next_request_id += 1;
         self.track_heartbeat(now, &request);
-        if let Err(Rejected(_)) = self
+        if let Err(Rejected) = self
             .queue
             .append(now, ControllerEvent::Request(id, request))
         {
@@ -314,8 +308,10 @@ impl Controller {
         self.view().metadata_version()
     }
 
-    /// Borrows the read-only [`View`] and the mutable [`ActiveState`] together. Fails on a standby.
-    fn active_state(&mut self) -> Result<(View<'_>, ActiveState<'_>), WriteFailure> {
+    /// Borrows the read-only [`View`] together with the mutable heartbeats and random numbers. Fails on a standby.
+    fn active_state(
+        &mut self,
+    ) -> Result<(View<'_>, &mut Heartbeats, &mut ControllerRng), WriteFailure> {
         let Some(heartbeats) = &mut self.heartbeats else {
             let text = "the active controller keeps no heartbeats".to_owned();
             return Err(WriteFailure::Unexpected(text));
@@ -325,8 +321,7 @@ impl Controller {
             rules: &self.rules,
             state: self.offsets.state(),
         };
-        let rng = &mut self.rng;
-        Ok((view, ActiveState { heartbeats, rng }))
+        Ok((view, heartbeats, &mut self.rng))
     }
 
     fn view(&self) -> View<'_> {
@@ -343,14 +338,7 @@ impl Controller {
         let version = features
             .metadata_version()
             .or_else(|| self.view().assumed_metadata_version())?;
-        let levels = features
-            .levels()
-            .map(|(name, level)| (name.to_owned(), level));
-        Some(
-            levels
-                .chain([(METADATA_VERSION.to_owned(), version.0)])
-                .collect(),
-        )
+        Some(features.levels_with(Some(version)))
     }
 
     fn run_event(

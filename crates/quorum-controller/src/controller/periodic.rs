@@ -104,8 +104,8 @@ impl Controller {
                 Ok((vec![record], MoreWork::No))
             }
             PeriodicTask::MaybeFenceStaleBroker => {
-                let (view, active) = self.active_state()?;
-                broker_control::fence_one_stale_broker(view, active.heartbeats, now)
+                let (view, heartbeats, _) = self.active_state()?;
+                broker_control::fence_one_stale_broker(view, heartbeats, now)
             }
             PeriodicTask::ElectPreferred => election::balance_leaders(self.view()),
             PeriodicTask::ElectUnclean => election::elect_unclean_leaders(self.view()),

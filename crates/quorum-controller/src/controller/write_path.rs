@@ -205,8 +205,8 @@ impl Controller {
             }
             ControllerRequest::CreateConfiguredTopics(body) => self.create_topics(body)?,
             ControllerRequest::CreatePartitions(body) => {
-                let (view, active) = self.active_state()?;
-                partition_control::create_partitions(view, active.heartbeats, active.rng, body)?
+                let (view, heartbeats, rng) = self.active_state()?;
+                partition_control::create_partitions(view, heartbeats, rng, body)?
             }
             ControllerRequest::DeleteTopics(names) => {
                 topic_control::delete_topics(view, stable_state(), names)
@@ -258,10 +258,10 @@ impl Controller {
     ) -> OperationResult {
         let next_offset = self.offsets.next_write_offset();
         let kraft_version = raft.kraft_version();
-        let (view, active) = self.active_state()?;
+        let (view, heartbeats, _) = self.active_state()?;
         let outcome = broker_control::register_broker(
             view,
-            active.heartbeats,
+            heartbeats,
             now,
             registration,
             kraft_version,
@@ -277,27 +277,26 @@ impl Controller {
         registration: &BrokerRegistration,
         origin: BrokerOrigin,
     ) -> OperationResult {
-        let (view, active) = self.active_state()?;
-        broker_control::refuse_foreign(view, active.heartbeats, now, registration, origin)
+        let (view, heartbeats, _) = self.active_state()?;
+        broker_control::refuse_foreign(view, heartbeats, now, registration, origin)
     }
 
     fn process_heartbeat(&mut self, now: Time, heartbeat: &BrokerHeartbeat) -> OperationResult {
-        let (view, active) = self.active_state()?;
-        let outcome = broker_control::process_heartbeat(view, active.heartbeats, now, heartbeat)?;
+        let (view, heartbeats, _) = self.active_state()?;
+        let outcome = broker_control::process_heartbeat(view, heartbeats, now, heartbeat)?;
         self.reschedule_fencing(now);
         Ok(outcome)
     }
 
     fn create_topics(&mut self, request: &CreateTopics) -> OperationResult {
-        let (view, active) = self.active_state()?;
-        topic_control::create_topics(view, active.heartbeats, active.rng, request)
+        let (view, heartbeats, rng) = self.active_state()?;
+        topic_control::create_topics(view, heartbeats, rng, request)
     }
 
     fn create_acls(&mut self, acls: &[AclBinding]) -> OperationResult {
         let cluster_names = self.cluster_names;
-        let (view, active) = self.active_state()?;
-        let (result, response) =
-            acl_control::create_acls(view, cluster_names, &mut active.rng.ids, acls)?;
+        let (view, _, rng) = self.active_state()?;
+        let (result, response) = acl_control::create_acls(view, cluster_names, &mut rng.ids, acls)?;
         // Some releases insert each ACL id both now and during replay. That can resize the hash table and reorder later deletions.
         if !self
             .rules
