@@ -3,7 +3,9 @@ use records::NodeId;
 use scenario::Problem;
 
 use super::run::Run;
-use super::stopping::{STOP_CHECK_INTERVAL, must_stop};
+
+/// The number of event loop iterations between two checks for a stop.
+const STOP_CHECK_INTERVAL: u64 = 256;
 
 /// Chooses the actions to perform while time advances, such as a scenario's `at` and `when` commands or the faults of a random run.
 ///
@@ -45,7 +47,7 @@ impl Run {
     ///
     /// # Errors
     ///
-    /// Fails if the agent fails, if Kafka's jars cannot be run, or if [`until_stopped`](super::until_stopped) interrupts the run. After an
+    /// Fails if the agent fails, if Kafka's jars cannot be run, or if an endless loop in them interrupts the run. After an
     /// interruption, [`Self::now`] returns `deadline`, so that a loop that ignores the error still terminates.
     pub fn advance(
         &mut self,
@@ -94,7 +96,8 @@ impl Run {
     }
 
     fn check_stopped(&mut self, deadline: Time) -> Result<(), Problem> {
-        let result = if must_stop() || self.interruption.has_met_endless_loop {
+        determinism::unwind_if_stopped();
+        let result = if self.interruption.has_met_endless_loop {
             Err(Problem::new(0..0, "the run was interrupted"))
         } else {
             self.check_drivers()
@@ -108,7 +111,7 @@ impl Run {
         self.interruption.stops_at_endless_loop = true;
     }
 
-    /// Whether the last [`Self::advance`] was interrupted, for example by [`until_stopped`](super::until_stopped).
+    /// Whether the last [`Self::advance`] was interrupted, by a failure or an endless loop of Kafka's jars.
     pub fn is_stopped(&self) -> bool {
         self.interruption.reported_time.is_some()
     }
@@ -123,5 +126,55 @@ impl Run {
         let deadline = self.now() + within;
         // Without an agent, the only errors are an interruption and a failure of Kafka's jars.
         self.advance(deadline, &mut (), until).unwrap_or(false)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use determinism::{Time, unless_stopped};
+
+    use crate::playback::{Options, run};
+    use crate::run::{ClusterSpec, Run};
+
+    fn scenario_completes() -> bool {
+        let scenario =
+            scenario::parse("controllers 1 2 3\nstart-time 0s\nformat all\nstart all\nrun 5s\n");
+        let mut load = |_: &str| Err(String::new());
+        run(&scenario.unwrap(), &Options::default(), &mut load).is_ok()
+    }
+
+    #[test]
+    fn a_stop_interrupts_a_loop_without_events() {
+        let mut run = Run::new(ClusterSpec::default()).unwrap();
+        run.iterations = 1;
+        let idle_loop = || (0..1_000).for_each(|_| run.run_for(Time::from_secs(1)));
+        assert_eq!(unless_stopped(|| true, idle_loop), None);
+    }
+
+    #[test]
+    fn a_stopped_run_still_reports_its_target_time() {
+        let mut run = Run::new(ClusterSpec::default()).unwrap();
+        let second = Time::from_secs(1);
+        run.interruption.has_met_endless_loop = true;
+        let result = run.advance(second, &mut (), |_| false);
+        assert!(result.is_err() && run.is_stopped());
+        assert_eq!(run.now(), second);
+        run.interruption.has_met_endless_loop = false;
+        run.run_for(second);
+        assert!(!run.is_stopped());
+        assert_eq!(run.world().now(), second + second);
+    }
+
+    #[test]
+    fn a_stop_affects_only_runs_inside_the_closure() {
+        assert_eq!(unless_stopped(|| true, scenario_completes), None);
+        assert!(scenario_completes());
+        assert_eq!(unless_stopped(|| false, scenario_completes), Some(true));
+    }
+
+    #[test]
+    #[should_panic(expected = "a defect")]
+    fn a_panic_is_not_a_stop() {
+        unless_stopped(|| true, || panic!("a defect"));
     }
 }

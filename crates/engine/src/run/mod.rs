@@ -51,7 +51,6 @@ pub mod setting;
 mod sharing;
 mod snapshot_readers;
 mod stalled;
-mod stopping;
 
 pub use agent::Agent;
 pub use awaited_request::Outcome;
@@ -72,6 +71,5 @@ pub use run::{Files, Run};
 pub(crate) use select::is_active;
 pub use setting::{ClusterSpec, Delays, Echo};
 pub use stalled::StalledNode;
-pub use stopping::until_stopped;
 
 pub use crate::describe::version_name;

@@ -3,7 +3,6 @@
 use std::cell::Cell;
 
 use determinism::unless_stopped;
-use engine::run::until_stopped;
 use kraftsim::Release;
 use kraftsim::property::{Checker, UpgradePath};
 use search::explore::{BugOverrides, Exploration, Profile};
@@ -23,26 +22,19 @@ fn should_stop() -> bool {
     POLLS.get() > STOP_AT.get()
 }
 
-/// Interrupts `run`, which returns a hash of its events, at several points. `unless_stopped` must then discard the result, and
-/// `until_stopped` must return the hash of a partial run.
+/// Interrupts `run` at several points. `unless_stopped` must then discard the result.
 fn assert_stoppable(name: &str, run: impl Fn() -> u64) {
     let stop_at = |poll| {
         POLLS.set(0);
         STOP_AT.set(poll);
     };
     stop_at(u64::MAX);
-    let full_hash = unless_stopped(should_stop, &run).unwrap();
+    unless_stopped(should_stop, &run).unwrap();
     let polls = POLLS.get();
     for poll in [0, 1, polls / 8, polls / 3, polls / 2] {
         stop_at(poll);
         assert_eq!(unless_stopped(should_stop, &run), None, "{name}, {poll}");
         assert_eq!(POLLS.get(), poll + 1, "{name}");
-        stop_at(poll);
-        assert_ne!(
-            until_stopped(should_stop, &run),
-            full_hash,
-            "{name}, {poll}"
-        );
     }
 }
 
