@@ -168,10 +168,10 @@ impl Invariants {
     }
 
     /// Adds a custom invariant, which receives all later observations.
-    pub fn add(&mut self, invariant: impl CustomInvariant + 'static) {
+    pub fn add(&mut self, invariant: Box<dyn CustomInvariant>) {
         self.custom.push(CustomChecker {
             initial: invariant.clone_box(),
-            current: Box::new(invariant),
+            current: invariant,
             coverage: Coverage::default(),
         });
     }

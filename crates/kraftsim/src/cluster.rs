@@ -312,7 +312,7 @@ impl Cluster {
         self.session.add_comment(&format!(
             "From here on, a program checks its own invariant {id}. This file does not."
         ));
-        self.session.run_mut().add_invariant(invariant);
+        self.session.run_mut().add_invariant(Box::new(invariant));
     }
 
     /// Models a proposed change to Kafka by editing the [`Rules`] (modelled behaviours) of processes that start from now on.

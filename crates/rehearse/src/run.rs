@@ -95,7 +95,7 @@ pub(crate) fn run_phases(
         check_summary,
         events_hash: runner.cluster.run.world().hash(),
         written_records: (log_end(&runner) - initial_end).max(0).unsigned_abs(),
-        script: runner.cluster.into_script().0,
+        script: runner.cluster.into_script(),
     }
 }
 

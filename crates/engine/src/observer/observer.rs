@@ -258,7 +258,7 @@ impl Observer {
     }
 
     /// Adds a custom invariant, which is checked from now on.
-    pub fn add_invariant(&mut self, invariant: impl CustomInvariant + 'static) {
+    pub fn add_invariant(&mut self, invariant: Box<dyn CustomInvariant>) {
         self.invariants.add(invariant);
     }
 

@@ -218,7 +218,7 @@ impl Run {
     }
 
     /// Adds a custom invariant, which is checked from now on.
-    pub fn add_invariant(&mut self, invariant: impl CustomInvariant + 'static) {
+    pub fn add_invariant(&mut self, invariant: Box<dyn CustomInvariant>) {
         self.observer.add_invariant(invariant);
     }
 

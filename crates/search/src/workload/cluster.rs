@@ -13,7 +13,6 @@ use scenario::{Command, Condition, Spanned};
 use world::Machine;
 
 use crate::workload::commands::{crash, parse_action};
-use crate::workload::custom_invariant::BoxedInvariant;
 use crate::workload::director::{Director, Supervision};
 use crate::workload::faults::Faults;
 
@@ -52,8 +51,7 @@ impl Cluster {
     /// Checks a copy of each of these invariants from now on.
     pub fn add_invariants(&mut self, invariants: &[&dyn invariants::CustomInvariant]) {
         for invariant in invariants {
-            let boxed = BoxedInvariant(invariant.clone_box());
-            self.run.add_invariant(boxed);
+            self.run.add_invariant(invariant.clone_box());
         }
     }
 
@@ -301,10 +299,9 @@ impl Cluster {
         self.run.observer().invariants().violations()
     }
 
-    /// Returns the recorded commands and the number of injected faults.
-    pub fn into_script(self) -> (Vec<Command>, u64) {
-        let faults = self.director.fault_count();
-        (self.director.script, faults)
+    /// Returns the recorded commands.
+    pub fn into_script(self) -> Vec<Command> {
+        self.director.script
     }
 }
 

@@ -7,7 +7,6 @@ mod administration;
 mod clients;
 mod cluster;
 mod commands;
-mod custom_invariant;
 mod director;
 mod environment;
 mod fault;
