@@ -68,6 +68,4 @@ pub use shrink::{
 };
 pub use sweep::{Sweep, SweepOutcome, SweepPoint, SweepRun};
 #[doc(hidden)]
-pub use {
-    script::command_count, shrink::shrink_within_budget, sweep::LostRequests, sweep::SweepTrial,
-};
+pub use {script::command_count, sweep::LostRequests, sweep::SweepTrial};

@@ -79,6 +79,8 @@ pub struct ShrunkScenario {
     pub runs: u64,
     /// Whether `scenario` is the original, because the search found nothing shorter.
     pub is_given: bool,
+    /// Whether the event budget has left candidates untried.
+    pub is_cut_short: bool,
 }
 
 /// Shrinks a scenario, and preserves its first violation that matches `filter`. Returns `None` if there is none.
@@ -95,18 +97,6 @@ pub fn shrink_until(
     find_first: &FindFirst<'_>,
     event_budget: u64,
 ) -> Result<Option<ShrunkScenario>, Problem> {
-    let result = shrink_within_budget(scenario, filter, files, find_first, event_budget)?;
-    Ok(result.map(|(shrunk, _)| shrunk))
-}
-
-/// Like [`shrink_until`], but also returns whether the budget has left candidates untried. It fails if the scenario is invalid.
-pub fn shrink_within_budget(
-    scenario: &Scenario,
-    filter: ViolationFilter,
-    files: &InputFiles,
-    find_first: &FindFirst<'_>,
-    event_budget: u64,
-) -> Result<Option<(ShrunkScenario, bool)>, Problem> {
     let script = Script::of(scenario);
     let trial = run(&script.scenario(), (filter, u64::MAX), files)?;
     let Some(failing_run) = FailingRun::of(&trial, filter) else {
@@ -122,6 +112,7 @@ pub fn shrink_within_budget(
         commands: commands_before,
         runs: 1,
         is_given: true,
+        is_cut_short: false,
     };
     let failure = Failure::of(&failing_run.violation);
     let mut search = Search {
@@ -140,11 +131,12 @@ pub fn shrink_within_budget(
     search.minimize();
     let script = search.script;
     shrunk.runs = search.runs;
+    shrunk.is_cut_short = search.is_cut_short;
     if (script.len(), script.last_command_time()) < size_before {
         (shrunk.scenario, shrunk.commands) = (script.scenario(), script.len());
         (shrunk.violation, shrunk.is_given) = (search.failing_run.violation, false);
     }
-    Ok(Some((shrunk, search.is_cut_short)))
+    Ok(Some(shrunk))
 }
 
 #[derive(Debug)]

@@ -230,7 +230,7 @@ fn shrink_failure(
         let shrunk = shrinker.run(&replay.scenario, &InputFiles::new(), (stop_at, &bugs));
         shrunk.ok()?
     });
-    let (shrunk, _) = shrunk.ok_or_else(|| {
+    let shrunk = shrunk.ok_or_else(|| {
         Diagnosis::new(format!("seed {} does not fail as a scenario", replay.seed))
             .advice("this is a bug in kraftsim: please report it with the command that you ran")
     })?;

@@ -117,7 +117,7 @@ pub(super) fn shrink(
     let filter = filter_for(&target.violation, violations);
     let shrunk = shrinker.run(&scenario, &loaded, (filter, &bugs));
     let mut target = target.clone();
-    Ok(shrunk.map_err(locate)?.map(|(shrunk, is_cut_short)| {
+    Ok(shrunk.map_err(locate)?.map(|shrunk| {
         target.violation = shrunk.violation.clone();
         ShrinkResult {
             text: with_violation_comment(&shrunk),
@@ -127,7 +127,7 @@ pub(super) fn shrink(
             commands: shrunk.commands,
             runs: shrunk.runs,
             is_unchanged: shrunk.is_given,
-            is_cut_short,
+            is_cut_short: shrunk.is_cut_short,
             ..ShrinkResult::without_failure(&scenario, judgement)
         }
     }))

@@ -8,8 +8,7 @@ use engine::playback::Options;
 use invariants::Violation;
 use scenario::{Problem, Scenario};
 use search::{
-    Failure, FindFirst, InputFiles, ScenarioInputs, ShrunkScenario, find_sequentially,
-    shrink_until, shrink_within_budget,
+    Failure, FindFirst, InputFiles, ScenarioInputs, ShrunkScenario, find_sequentially, shrink_until,
 };
 use terminal::{catch_interrupt, with_progress};
 
@@ -58,15 +57,14 @@ impl Shrinker<'_> {
 
     /// Shrinks `scenario` while preserving the violation `target`. Returns the original if the shrunk one's causes differ from `bugs`.
     /// That comparison takes many runs, so Ctrl-C skips it.
-    /// The flag says whether a larger budget could help.
     pub(crate) fn run(
         &self,
         scenario: &Scenario,
         loaded: &InputFiles,
         (target, bugs): (ViolationFilter, &[&str]),
-    ) -> Result<Option<(ShrunkScenario, bool)>, Problem> {
+    ) -> Result<Option<ShrunkScenario>, Problem> {
         let shrunk = self.with_progress(|find_first| {
-            shrink_within_budget(scenario, target, loaded, find_first, self.max_events)
+            shrink_until(scenario, target, loaded, find_first, self.max_events)
         });
         let has_same_cause = |shrunk: &ShrunkScenario| {
             let options = Options::default();
@@ -81,9 +79,13 @@ impl Shrinker<'_> {
         };
         match shrunk? {
             // `is_given` means that nothing shorter was found. A budget of 0 events returns the original scenario.
-            Some((shrunk, _)) if !shrunk.is_given && !has_same_cause(&shrunk) => {
+            Some(shrunk) if !shrunk.is_given && !has_same_cause(&shrunk) => {
                 let original = shrink_until(scenario, target, loaded, &find_sequentially, 0)?;
-                Ok(original.map(|original| (original, false)))
+                // A larger budget would not help.
+                Ok(original.map(|original| ShrunkScenario {
+                    is_cut_short: false,
+                    ..original
+                }))
             }
             shrunk => Ok(shrunk),
         }
