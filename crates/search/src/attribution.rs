@@ -385,8 +385,7 @@ impl<'a> Attribution<'a> {
 
     /// Whether fixing `bugs` leaves the schedule as it is, so that luck has no part in the result.
     fn keeps_schedule(&mut self, bugs: &[&'static KnownBug]) -> bool {
-        let events = self.rerun(bugs).and_then(|fixed| fixed.events);
-        events.is_some() && events == self.run.events
+        self.rerun(bugs).map(|fixed| fixed.events) == Some(self.run.events)
     }
 }
 

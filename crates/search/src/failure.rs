@@ -18,16 +18,6 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// A failure that no violation describes, and that therefore has no label.
-    pub fn unlabelled(id: &'static str, symptom: Symptom, exit: Option<ExitReason>) -> Self {
-        Failure {
-            id,
-            symptom,
-            exit,
-            label: String::new(),
-        }
-    }
-
     /// The failure that a violation is an instance of.
     pub fn of(violation: &Violation) -> Self {
         // A violation without a node is about liveness. Keep the awaited condition, and drop the cluster state that follows it.

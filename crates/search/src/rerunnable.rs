@@ -13,8 +13,8 @@ use crate::failure::Failure;
 #[derive(Clone, Debug)]
 pub(crate) struct Evidence {
     pub(crate) failures: Vec<(Failure, Time)>,
-    /// The event count, if known. Runs with equal counts are assumed to have had the same schedule.
-    pub(crate) events: Option<u64>,
+    /// The event count. Runs with equal counts are assumed to have had the same schedule.
+    pub(crate) events: u64,
     /// The time at which a command could not be executed, which aborted the run; `None` if the run completed.
     pub(crate) stuck_at: Option<Time>,
 }
@@ -27,7 +27,7 @@ impl Evidence {
             failures: violations
                 .map(|found| (Failure::of(found), found.at))
                 .collect(),
-            events: Some(events),
+            events,
             stuck_at: None,
         }
     }

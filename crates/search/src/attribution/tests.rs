@@ -7,16 +7,18 @@ use node::ExitReason;
 use super::*;
 
 fn run(symptoms: &[Symptom], events: u64) -> Evidence {
-    let failure = |symptom: &Symptom| {
-        let exit = (*symptom == ProcessExits).then_some(ExitReason::BatchTooLarge);
-        Failure::unlabelled("LIVE-3", *symptom, exit)
+    let failure = |symptom: &Symptom| Failure {
+        id: "LIVE-3",
+        symptom: *symptom,
+        exit: (*symptom == ProcessExits).then_some(ExitReason::BatchTooLarge),
+        label: String::new(),
     };
     Evidence {
         failures: symptoms
             .iter()
             .map(|symptom| (failure(symptom), Time::from_secs(5)))
             .collect(),
-        events: Some(events),
+        events,
         stuck_at: None,
     }
 }
@@ -58,7 +60,7 @@ impl MockRun {
 
     fn causes(&self) -> BTreeSet<&'static str> {
         let mut first = self.rerun(&[], None).unwrap().evidence;
-        first.events = Some(7); // differs from every rerun, so that each fix appears to change the schedule
+        first.events = 7; // differs from every rerun, so that each fix appears to change the schedule
         causes(self, &first).remove(0).into_iter().collect()
     }
 }
