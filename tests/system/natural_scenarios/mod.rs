@@ -134,12 +134,12 @@ fn a_natural_scenario_survives_faults_from_its_first_request_on() {
             all.merge(search.search(1, task, &|| false));
         }
         let mut failed = all
-            .scripts
+            .outcomes
             .iter()
             .filter(|(end, _)| end.violated.is_some() || !end.failed_lines.is_empty());
         let failed = failed
             .next()
-            .map(|(end, script)| format!("{end:?}\n{}", script.scenario));
+            .and_then(|(end, path)| Some(format!("{end:?}\n{}", path.script.as_ref()?.scenario)));
         assert!(
             all.paths > 5 && all.batch.as_one_run().result <= RunResult::KnownBug,
             "{}",

@@ -189,17 +189,14 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         .map(|line| line_at(&source.text, line.span.start))
         .collect();
     reproducer.expect_line = summary.moved_lines.first().copied();
-    let repeat =
-        |end: &_, commands: &_| reproducer.command(summary.results.scripts.get(end), commands);
+    let repeat = |path: &_| reproducer.command(path);
     summary.rows = results::rows(&summary.results, &source.masked_text(), repeat);
     let paths = summary
         .results
         .outcomes
         .iter()
-        .map(|(end, (count, commands))| (&end.answers, *count, (end, &commands[..])));
-    summary.observed = observe::groups(&options.questions, paths, |(end, commands)| {
-        repeat(end, commands)
-    });
+        .map(|(end, path)| (&end.answers, path.count, path));
+    summary.observed = observe::groups(&options.questions, paths, repeat);
     summary.unused_rules = outcomes::unused_in_scenario(&source.text, &options, |id| {
         let reverted = search_from(start, &outcomes::revert_rule(&options, id));
         // If the effect of a change cannot be determined, it is assumed to have one.

@@ -53,44 +53,53 @@ pub struct Counterexample {
     pub violation: Violation,
     /// The known bugs that cause the violation.
     pub causes: Vec<&'static str>,
-    /// The commands that the path adds to the input scenario. Unless there is a [`Self::script`], they follow its last command.
-    pub commands: Vec<Command>,
-    /// The commands that inject the deviations, each with its time.
-    pub deviations: Vec<Command>,
     pub hash: u64,
-    /// The whole path, if the search begins before the end of the scenario.
-    pub script: Option<PathScript>,
-    /// The verdict on the path.
-    #[doc(hidden)]
-    pub judgement: Judgement,
+    /// The path. Its count is 0, because [`SearchResult::examples`] counts it already.
+    pub path: PathExample,
 }
 
-impl Counterexample {
-    /// The path as an example that stands for no other. Its count is 0, because [`SearchResult::examples`] counts it already.
-    #[doc(hidden)]
-    pub fn to_example(&self) -> PathExample {
-        PathExample {
-            count: 0,
-            judgement: self.judgement.clone(),
-            deviations: self.deviations.clone(),
-            commands: self.commands.clone(),
-            script: self.script.clone(),
-        }
-    }
-}
-
-/// The first of the paths that end in the same way and hit the same known bugs.
+/// The first of several paths that end in the same way.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 #[non_exhaustive]
 pub struct PathExample {
     /// The number of such paths.
     pub count: u64,
+    /// The verdict on the path.
     pub judgement: Judgement,
-    /// As in [`Counterexample`].
+    /// The commands that inject the deviations, each with its time.
     pub deviations: Vec<Command>,
+    /// The commands that the path adds to the input scenario. Unless there is a [`Self::script`], they follow its last command.
     pub commands: Vec<Command>,
+    /// The whole path, if the search begins before the end of the scenario.
     pub script: Option<PathScript>,
+}
+
+/// The deviations, the commands and the script of a path.
+type Description = (Vec<Command>, Vec<Command>, Option<PathScript>);
+
+impl PathExample {
+    fn new(judgement: &Judgement, (deviations, commands, script): Description) -> Self {
+        PathExample {
+            count: 0,
+            judgement: judgement.clone(),
+            deviations,
+            commands,
+            script,
+        }
+    }
+}
+
+/// Keeps the earlier example of each key, and adds up the counts.
+fn merge_examples<K: Ord>(
+    examples: &mut BTreeMap<K, PathExample>,
+    later: BTreeMap<K, PathExample>,
+) {
+    for (key, example) in later {
+        examples
+            .entry(key)
+            .and_modify(|known| known.count += example.count)
+            .or_insert(example);
+    }
 }
 
 /// How a path ended. [`SearchResult::outcomes`] groups paths by this value.
@@ -124,8 +133,8 @@ pub struct SearchResult {
     pub is_incomplete: bool,
     /// The fingerprints of the states in which paths ended, if they were requested.
     pub ends: BTreeSet<u128>,
-    /// For each outcome: the number of its paths, and the commands of the first.
-    pub outcomes: BTreeMap<PathEnd, (u64, Vec<Command>)>,
+    /// The first path of each outcome.
+    pub outcomes: BTreeMap<PathEnd, PathExample>,
     /// The result of each invariant on all paths.
     pub checks: Checks,
     /// The first warning of each scenario line on any path, by its source offset.
@@ -134,8 +143,6 @@ pub struct SearchResult {
     pub hash: u64,
     /// The verdicts of the paths.
     pub batch: Batch,
-    /// The first path of each outcome, if the search begins before the end of the scenario.
-    pub scripts: BTreeMap<PathEnd, PathScript>,
     /// The lost responses on paths that do not fail.
     pub unacknowledged: LostResponses,
     /// The lost responses on paths that fail an expectation.
@@ -146,9 +153,6 @@ pub struct SearchResult {
     #[doc(hidden)]
     pub examples: BTreeMap<(PathEnd, Vec<String>), PathExample>,
 }
-
-/// The deviations, the commands and the script of a path.
-type Description = (Vec<Command>, Vec<Command>, Option<PathScript>);
 
 impl SearchResult {
     /// Merges the result of a later part of the search.
@@ -163,19 +167,8 @@ impl SearchResult {
         }
         self.ends.extend(other.ends);
         self.hash = self.hash.wrapping_add(other.hash);
-        for (end, (count, commands)) in other.outcomes {
-            self.outcomes.entry(end).or_insert((0, commands)).0 += count;
-        }
-        for (end, script) in other.scripts {
-            self.scripts.entry(end).or_insert(script);
-        }
-        for (key, example) in other.examples {
-            let count = example.count;
-            let entry = self.examples.entry(key);
-            entry
-                .and_modify(|known| known.count += count)
-                .or_insert(example);
-        }
+        merge_examples(&mut self.outcomes, other.outcomes);
+        merge_examples(&mut self.examples, other.examples);
         self.batch.merge(other.batch);
         self.unacknowledged.merge(other.unacknowledged);
         self.failed_unacknowledged
@@ -198,15 +191,12 @@ impl SearchResult {
         describe: impl FnOnce() -> (u64, Description),
     ) {
         if let Some(failure) = judgement.first_failure() {
-            let (hash, (deviations, commands, script)) = describe();
+            let (hash, description) = describe();
             self.add_counterexample(Counterexample {
                 violation: failure.violation.clone(),
                 causes: failure.causes.clone().unwrap_or_default(),
-                commands,
-                deviations,
                 hash,
-                script,
-                judgement: judgement.clone(),
+                path: PathExample::new(judgement, description),
             });
         }
     }
@@ -230,24 +220,13 @@ impl SearchResult {
         let bugs = judgement.known_bugs();
         let names = bugs.iter().map(|(name, _)| name.to_owned()).collect();
         let entry = self.examples.entry((end.clone(), names));
-        let example = entry.or_insert_with(|| {
-            let (deviations, commands, script) = describe();
-            PathExample {
-                count: 0,
-                judgement: judgement.clone(),
-                deviations,
-                commands,
-                script,
-            }
-        });
+        let example = entry.or_insert_with(|| PathExample::new(judgement, describe()));
+        // The first path of an outcome is also the first of its example, whose count is still 0.
+        self.outcomes
+            .entry(end)
+            .or_insert_with(|| example.clone())
+            .count += 1;
         example.count += 1;
-        if let Some(script) = &example.script {
-            self.scripts
-                .entry(end.clone())
-                .or_insert_with(|| script.clone());
-        }
-        let outcome = self.outcomes.entry(end);
-        outcome.or_insert_with(|| (0, example.commands.clone())).0 += 1;
         self.hash = self.hash.wrapping_add(hash);
         self.paths += 1;
     }

@@ -57,7 +57,10 @@ fn assert_a_power_loss_replays(text: &str) {
     let search = search(text, bounds);
     assert_eq!(counterexample(&search, 0), None);
     let example = counterexample(&search, 1).unwrap();
-    let outcome = run_text(&format!("{text}{}\n", example.commands.iter().format("\n")));
+    let outcome = run_text(&format!(
+        "{text}{}\n",
+        example.path.commands.iter().format("\n")
+    ));
     assert_eq!(
         (outcome.hash, &outcome.violations[..1]),
         (example.hash, &[example.violation][..])
@@ -74,7 +77,7 @@ fn an_unhealed_scenario_fault_is_a_counterexample_without_deviations() {
         let bounds = drops_within(0, window);
         let search = search(&format!("{THREE_NODES}{fault}\n"), bounds);
         let example = counterexample(&search, 0);
-        let example = example.map(|example| (example.violation.id, example.deviations.len()));
+        let example = example.map(|example| (example.violation.id, example.path.deviations.len()));
         assert_eq!(example, Some((invariant, 0)), "{fault}");
     }
 }

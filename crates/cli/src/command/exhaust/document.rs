@@ -25,8 +25,8 @@ pub(super) fn document(
         json!({
             "violation": files::json::violation(&example.violation),
             "known_bugs": example.causes,
-            "faults": strings(&example.deviations),
-            "commands": strings(&example.commands),
+            "faults": strings(&example.path.deviations),
+            "commands": strings(&example.path.commands),
         })
     });
     let document = json!({

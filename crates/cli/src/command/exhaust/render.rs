@@ -5,7 +5,7 @@ use itertools::Itertools as _;
 use scenario::action::{Declaration, MachineAction, MessageFault, NetworkAction, ProcessAction};
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Scenario};
-use search::exhaust::{Bounds, Counterexample, ExhaustiveSearch};
+use search::exhaust::{Bounds, ExhaustiveSearch};
 use viewer::summary::{Block, Summary};
 
 use super::reproduce::Reproducer;
@@ -48,8 +48,8 @@ pub(super) fn answer(
 
 fn findings(search: &SearchSummary, reproducer: &Reproducer<'_>) -> Findings {
     let results = &search.results;
-    let first = (results.counterexample.as_ref()).map(Counterexample::to_example);
-    let paths = first.iter().chain(results.examples.values());
+    let first = results.counterexample.iter().map(|example| &example.path);
+    let paths = first.chain(results.examples.values());
     let mut findings = Findings::default();
     for path in paths.sorted_by_key(|path| path.deviations.len()) {
         let found = Finding::all_of(&path.judgement, reproducer.source);
@@ -59,7 +59,7 @@ fn findings(search: &SearchSummary, reproducer: &Reproducer<'_>) -> Findings {
             repeat_command: if path.commands.is_empty() {
                 reproducer.plain_command()
             } else {
-                reproducer.short_command(path.script.as_ref(), &path.commands)
+                reproducer.short_command(path)
             },
         });
     }
@@ -75,6 +75,7 @@ fn fault_model_warning(search: &SearchSummary, scenario: &Scenario) -> Option<Bl
     // An exit is no loss of a committed record.
     let has_power_loss = example
         .filter(|example| example.violation.breach.exit_reason().is_none())?
+        .path
         .deviations
         .iter()
         .any(|fault| {
@@ -149,9 +150,9 @@ fn verdict(search: &SearchSummary, findings: &Findings, bounds: Bounds) -> Strin
         return " fails even without a fault".to_owned();
     }
     if let Some(example) = &results.counterexample
-        && !example.deviations.is_empty()
+        && !example.path.deviations.is_empty()
     {
-        let faults = counted(example.deviations.len() as u64, "fault");
+        let faults = counted(example.path.deviations.len() as u64, "fault");
         return format!(" fails with {faults}; the search stopped there, after {paths}");
     }
     match (

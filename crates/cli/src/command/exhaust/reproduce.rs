@@ -7,7 +7,7 @@ use engine::playback::Options;
 use files::scenarios::{self, ScenarioText};
 use scenario::{Command, Scenario};
 use search::InputFiles;
-use search::exhaust::{Counterexample, PathScript, SearchResult};
+use search::exhaust::{Counterexample, PathExample, SearchResult};
 use terminal::Diagnosis;
 
 use crate::command::outcomes;
@@ -54,14 +54,14 @@ impl Reproducer<'_> {
         format!("kraftsim run {}{}", shell::path(file), self.all_flags())
     }
 
-    /// The command that repeats a path. Without a `script`, the path's commands precede `expect_line`.
-    pub(super) fn command(&self, script: Option<&PathScript>, added: &[Command]) -> String {
-        self.command_for(self.insertions(script, added).as_deref())
+    /// The command that repeats a path. Without a script, the path's commands precede `expect_line`.
+    pub(super) fn command(&self, path: &PathExample) -> String {
+        self.command_for(self.insertions(path).as_deref())
     }
 
     /// Like [`Self::command`], but without the last waits for the recovery, if a run without them has the same violations.
-    pub(super) fn short_command(&self, script: Option<&PathScript>, added: &[Command]) -> String {
-        let all = self.insertions(script, added);
+    pub(super) fn short_command(&self, path: &PathExample) -> String {
+        let all = self.insertions(path);
         self.command_for(all.as_deref().map(|all| self.shortest_prefix(all)))
     }
 
@@ -102,14 +102,10 @@ impl Reproducer<'_> {
     }
 
     /// `None` if the path adds a command to one round of a `repeat`.
-    fn insertions(
-        &self,
-        script: Option<&PathScript>,
-        commands: &[Command],
-    ) -> Option<Vec<Insertion>> {
-        let Some(script) = script else {
+    fn insertions(&self, path: &PathExample) -> Option<Vec<Insertion>> {
+        let Some(script) = &path.script else {
             let before_expect = |command: &Command| (self.expect_line, command.clone());
-            return Some(commands.iter().map(before_expect).collect());
+            return Some(path.commands.iter().map(before_expect).collect());
         };
         let located = |(offset, command): &(_, Command)| {
             (
@@ -132,19 +128,19 @@ impl Reproducer<'_> {
         if let Some(example) = &results.counterexample {
             return self.counterexample_text(example).map(Some);
         }
-        let Some((end, (_, commands))) = results
+        let Some((_, path)) = results
             .outcomes
             .iter()
             .find(|(end, _)| !end.failed_lines.is_empty())
         else {
             return Ok(None);
         };
-        if let Some(script) = results.scripts.get(end) {
+        if let Some(script) = &path.script {
             return Ok(Some(format!("{}\n{}", self.heading(), script.scenario)));
         }
         let mut lines: Vec<String> = self.source.text.lines().map(str::to_owned).collect();
         let at = self.expect_line.map_or(lines.len(), |line| line - 1);
-        lines.splice(at..at, strings(commands));
+        lines.splice(at..at, strings(&path.commands));
         Ok(Some(lines.join("\n") + "\n"))
     }
 
@@ -157,8 +153,8 @@ impl Reproducer<'_> {
 
     /// Also checks that the scenario repeats the counterexample.
     fn counterexample_text(&self, example: &Counterexample) -> Result<String, Diagnosis> {
-        let (heading, commands) = (self.heading(), strings(&example.commands));
-        let text = if let Some(script) = &example.script {
+        let (heading, commands) = (self.heading(), strings(&example.path.commands));
+        let text = if let Some(script) = &example.path.script {
             format!("{heading}\n{}", script.scenario)
         } else {
             // Omit the final `expect` lines: the counterexample stops at its violation, before they apply.
@@ -178,6 +174,7 @@ impl Reproducer<'_> {
             match run_scenario_without_causes(with_text(self.source, &text), &[], self.options) {
                 Ok(report) => report.outcome.hash == example.hash,
                 Err(_) => example
+                    .path
                     .script
                     .as_ref()
                     .is_some_and(|script| script.is_stuck),

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use engine::judge::{Checks, Doubt, Policy};
 use engine::playback::Options;
-use scenario::{Command, Scenario};
-use search::exhaust::{PathEnd, SearchResult};
+use scenario::Scenario;
+use search::exhaust::{PathExample, SearchResult};
 use serde::Serialize;
 
 use crate::command::observe::Group;
@@ -70,16 +70,16 @@ impl SearchSummary {
             .outcomes
             .iter()
             .filter(|(state, _)| !state.failed_lines.is_empty());
-        failed.map(|(_, (count, _))| count).sum()
+        failed.map(|(_, path)| path.count).sum()
     }
 }
 
 pub(super) fn rows(
     results: &SearchResult,
     scenario_text: &str,
-    repeat_command: impl Fn(&PathEnd, &[Command]) -> String,
+    repeat_command: impl Fn(&PathExample) -> String,
 ) -> Vec<Row> {
-    let rows = results.outcomes.iter().map(|(state, (count, commands))| {
+    let rows = results.outcomes.iter().map(|(state, path)| {
         let failures = state
             .failed_lines
             .iter()
@@ -98,9 +98,9 @@ pub(super) fn rows(
         });
         Row {
             outcome: state.outcome.clone(),
-            count: *count,
+            count: path.count,
             failures: failures.chain(violation).collect(),
-            repeat_command: repeat_command(state, commands),
+            repeat_command: repeat_command(path),
         }
     });
     outcomes::most_frequent_first(rows.collect())
