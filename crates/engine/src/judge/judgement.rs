@@ -42,8 +42,8 @@ pub struct Judgement {
     injected: Vec<String>,
     pub(crate) failed_lines: Vec<FailedLine>,
     pub(crate) unacknowledged: Vec<UnacknowledgedRequest>,
-    /// The commands whose output differs from the transcript, each with `true` if it has any expected output (`|` lines).
-    pub(crate) mismatches: Vec<(Problem, bool)>,
+    /// The commands whose output differs from the transcript.
+    pub(crate) mismatches: Vec<Problem>,
     pub(crate) warnings: Vec<Problem>,
     pub(crate) notes: Vec<Problem>,
 }
@@ -267,14 +267,11 @@ impl Judgement {
 
     /// The commands that fail the run because their output differs from the transcript.
     pub fn output_mismatches(&self) -> impl Iterator<Item = &Problem> {
-        let failed = self.mismatches.iter().filter(|(_, has_expected_output)| {
-            match self.policy.transcript {
-                Transcript::Compared => true,
-                Transcript::ComparedIfPresent => *has_expected_output,
-                Transcript::Ignored => false,
-            }
-        });
-        failed.map(|(problem, _)| problem)
+        let is_compared = self.policy.transcript == Transcript::Compared;
+        is_compared
+            .then_some(&self.mismatches)
+            .into_iter()
+            .flatten()
     }
 
     /// Warnings about assertions that check less than they appear to.
@@ -365,7 +362,7 @@ impl Judgement {
         for problem in lines
             .chain(&mut self.warnings)
             .chain(&mut self.notes)
-            .chain(self.mismatches.iter_mut().map(|(problem, _)| problem))
+            .chain(&mut self.mismatches)
         {
             *problem = problem.clone().with_line(text);
         }

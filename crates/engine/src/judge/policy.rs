@@ -111,14 +111,12 @@ pub enum AddedFaults {
     MayLoseRequests,
 }
 
-/// Selects the commands whose output must equal the expected output (the `|` lines of the scenario).
+/// Whether the output of the commands must equal the expected output (the `|` lines of the scenario).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Transcript {
     /// Every command is compared. A command without expected output must print nothing.
     Compared,
-    /// Only the commands that have expected output are compared.
-    ComparedIfPresent,
     Ignored,
 }
 

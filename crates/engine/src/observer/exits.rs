@@ -195,7 +195,6 @@ impl MachineObserver<'_> {
                 self.observer.reformatted.contains(&self.id),
             ),
             (Precondition::Removal, has_removed_responder),
-            (Precondition::VoterSetInLog, has_voter_set),
             (Precondition::DynamicVoters, is_dynamic),
             (Precondition::LeaderOutsideVoters, has_non_voter_leader),
             (

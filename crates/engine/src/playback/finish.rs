@@ -80,8 +80,7 @@ impl ScenarioAgent {
         let mut judgement = self.judge(&run, &ineffective);
         for mismatch in &mismatches {
             let problem = output_mismatch(&mismatch.span, &mismatch.printed);
-            let has_expected_output = !mismatch.expected.is_empty();
-            judgement.mismatches.push((problem, has_expected_output));
+            judgement.mismatches.push(problem);
         }
         let mut warnings = self.warnings;
         warnings.extend(coverage_warnings(scenario, &run));

@@ -58,7 +58,7 @@ impl ScenarioOutcome {
         let is_unexplained = |position| unexplained.iter().any(|diff| diff.position == position);
         self.judgement
             .mismatches
-            .retain(|(problem, _)| is_unexplained(problem.span.end));
+            .retain(|problem| is_unexplained(problem.span.end));
         self.mismatches
             .extract_if(.., |mismatch| !is_unexplained(mismatch.span.end))
             .collect()

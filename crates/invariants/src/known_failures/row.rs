@@ -20,8 +20,6 @@ pub enum Precondition {
     Reformat,
     /// A replica that has just responded to `BeginQuorumEpoch` was removed from the voters.
     Removal,
-    /// The process has read a voter set from its log.
-    VoterSetInLog,
     /// The voters do not come from a static configuration, or the process knows no voters.
     DynamicVoters,
     /// A segment is smaller than the largest batch, which needs an internal config.

@@ -313,11 +313,6 @@ impl<'a> Verdict<'a> {
         [recorded, after_start, compared]
     }
 
-    /// The distinct remedies of the problems, the most severe first.
-    pub fn remedies(&self) -> Vec<String> {
-        distinct(self.kinds().filter_map(ProblemKind::remedy))
-    }
-
     /// Builds a headline from the first candidate that fits, followed by the known bugs and the kinds of unconfirmed assumptions.
     pub(crate) fn headline_with_assumptions(&self, candidates: &[String]) -> String {
         let kinds: BTreeSet<&str> = self.assumptions().map(Assumption::name).collect();
