@@ -4,7 +4,7 @@ use std::fs;
 
 use determinism::Time;
 use image::parts::configs::TOPIC;
-use invariants::inspection::{FormattedDirectory, FormattedFiles, Inspection};
+use invariants::inspection::{Fact, FormattedDirectory, FormattedFiles, Inspection};
 use invariants::{Invariants, Observation, Observed};
 use kraftsim_tests::repository::{files, root};
 use kraftsim_tests::tier;
@@ -67,7 +67,8 @@ fn assert_a_changed_formatted_directory_violates_tool_3() {
             .changed
             .push(("/data/bootstrap.checkpoint".to_owned(), true));
         let mut checkers = Invariants::strict();
-        checkers.inspect(Time::ZERO, NodeId(1), &Inspection::FormattedFiles(&files));
+        let formatted = Inspection::Fact(Fact::FormattedFiles(&files));
+        checkers.inspect(Time::ZERO, NodeId(1), &formatted);
         let ids = checkers.violations().iter().map(|violation| violation.id);
         ids.collect::<Vec<_>>()
     });

@@ -133,8 +133,11 @@ pub enum Fact<'a> {
     LooksFormatted(UnusedDirectory<'a>),
     /// A process with the controller role has started, and supports these feature levels; `None` if it has ended.
     ControllerProcess(Option<&'a [(&'static str, VersionRange)]>),
+    /// A sample of recent events, most of which belonged to this node.
     EventRate(EventRate),
+    /// The node has won an election.
     Elected(Elections<'a>),
+    /// The storage tool has run on any disk.
     FormattedFiles(&'a FormattedFiles),
     /// The activation of this epoch has written bootstrap records.
     BootstrapIn {
@@ -215,9 +218,6 @@ impl<'a> Fact<'a> {
     pub(crate) fn from_inspection(event: &Inspection<'a>) -> Option<Self> {
         Some(match *event {
             Inspection::Fact(fact) => fact,
-            Inspection::Elected(elections) => Fact::Elected(elections),
-            Inspection::EventRate(rate) => Fact::EventRate(rate),
-            Inspection::FormattedFiles(files) => Fact::FormattedFiles(files),
             Inspection::Activated {
                 epoch, bootstrap, ..
             } => Fact::BootstrapIn {

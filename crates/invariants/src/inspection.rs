@@ -32,12 +32,6 @@ pub enum Inspection<'a> {
         /// The bootstrap records, or the refusal.
         outcome: Result<&'a [VersionedRecord], &'a str>,
     },
-    /// The storage tool has run on any disk.
-    FormattedFiles(&'a FormattedFiles),
-    /// A sample of recent events, most of which belonged to this node.
-    EventRate(EventRate),
-    /// The node has won an election.
-    Elected(Elections<'a>),
     /// An administrator has sent a request.
     Sent {
         number: u32,

@@ -1,7 +1,7 @@
 //! Counts the elections of a run, and measures for how long its quorum cannot commit a write.
 
 use determinism::Time;
-use invariants::inspection::{Elections, Inspection};
+use invariants::inspection::{Elections, Fact, Inspection};
 use node::NodeView;
 use raft::Role;
 use records::NodeId;
@@ -172,7 +172,7 @@ impl Run {
                 setting,
             };
             self.observer
-                .inspect(now, node, &Inspection::Elected(elections));
+                .inspect(now, node, &Inspection::Fact(Fact::Elected(elections)));
         }
     }
 

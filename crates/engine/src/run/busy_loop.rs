@@ -1,6 +1,6 @@
 //! Detects and pauses a process in a busy loop (invariant LIVE-5), which could otherwise take hours to simulate.
 
-use invariants::inspection::{self, Inspection};
+use invariants::inspection::{self, Fact, Inspection};
 use records::NodeId;
 
 use super::Run;
@@ -44,7 +44,7 @@ impl Run {
         };
         if let Some(node) = event_stats.busiest.0.filter(|_| rate.is_busy_loop()) {
             self.observer
-                .inspect(now, node, &Inspection::EventRate(rate));
+                .inspect(now, node, &Inspection::Fact(Fact::EventRate(rate)));
             self.world.pause(node);
         }
     }

@@ -4,7 +4,7 @@ use config::{ProcessRole, ServerConfig, meta_properties};
 use disk::path;
 use invariants::Observed;
 use invariants::format_model::{DirectoryState, FormatOptions, QuorumOption};
-use invariants::inspection::{FormattedDirectory, FormattedFiles, Inspection};
+use invariants::inspection::{Fact, FormattedDirectory, FormattedFiles, Inspection};
 use invariants::observation::FormattedDisk;
 use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, ZERO_CHECKPOINT_PATH};
 use raft_log::legacy;
@@ -64,7 +64,7 @@ impl Run {
             && !tool.release.runs_on_jars();
         let now = self.now();
         self.observer
-            .inspect(now, id, &Inspection::FormattedFiles(&files));
+            .inspect(now, id, &Inspection::Fact(Fact::FormattedFiles(&files)));
     }
 
     /// In strict mode, checks a controller's metadata log directory if it looks formatted after this run of the `tool`.
