@@ -9,7 +9,7 @@ use terminal::Diagnosis;
 pub(crate) struct JobsArgs {
     /// Number of worker threads; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
-    jobs: Option<u16>,
+    pub(crate) jobs: Option<u16>,
 }
 
 impl JobsArgs {

@@ -10,6 +10,7 @@ use world::{TraceEvent, TraceOptions};
 use crate::outcome::Rehearsal;
 use crate::plan::{CrashPoint, Plan, RollbackCheck};
 use crate::plan_runner::PlanRunner;
+use crate::recovery::{Runner, Sequential};
 use crate::run::{first_leader, rehearse_against};
 use crate::run_results::{RunGroup, RunKey, RunResults};
 use crate::verdict::{Inputs, Problem, ProblemKind, Requirement, Verdict};
@@ -44,7 +45,11 @@ pub trait Workers: Sync {
     }
 
     /// Applies `run` to each key, and returns the results in order, without those that were interrupted.
-    fn map<T: Send>(&self, keys: &[RunKey], run: impl Fn(RunKey) -> T + Send + Sync) -> Vec<T> {
+    fn map<K: Copy + Send, T: Send>(
+        &self,
+        keys: &[K],
+        run: impl Fn(K) -> T + Send + Sync,
+    ) -> Vec<T> {
         keys.iter().copied().map(run).collect()
     }
 
@@ -63,7 +68,19 @@ pub trait Workers: Sync {
     }
 }
 
-impl Workers for crate::recovery::Sequential {}
+impl Workers for Sequential {}
+
+impl<W: Workers> Runner for W {
+    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<RunResults> {
+        self.expect_runs(count);
+        let seeds = Vec::from_iter(0..count);
+        let runs = seeds
+            .chunks(self.count())
+            .flat_map(|chunk| self.map(chunk, run));
+        let results = RunResults::of(runs.inspect(|_| self.run_ended()));
+        (!self.is_interrupted()).then_some(results)
+    }
+}
 
 /// The runs of all plans of a rehearsal.
 #[derive(Clone, Debug)]

@@ -1,6 +1,6 @@
 use crate::{Rehearsal, RunResults};
 
-/// Executes a batch of simulation runs. An implementation can run them in parallel, show progress, and stop early.
+/// Executes a batch of simulation runs. Every [`Workers`](crate::Workers) is one.
 pub trait Runner {
     /// Collects `run(0)` to `run(count - 1)`. Returns `None` if interrupted, because partial results cannot verify a procedure.
     fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<RunResults>;
@@ -10,9 +10,3 @@ pub trait Runner {
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Sequential;
-
-impl Runner for Sequential {
-    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<RunResults> {
-        Some(RunResults::of((0..count).map(run)))
-    }
-}

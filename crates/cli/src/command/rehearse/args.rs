@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use campaign::Seeds;
-use campaign::jobs::MAX_JOBS;
 use clap::Args;
 use rehearse::diagnose::Assumption;
 use rehearse::input::given::NodesArgs;
@@ -12,6 +11,7 @@ use rehearse::verdict::Requirement;
 use rehearse::{MAX_SEEDS, RunSettings};
 
 use super::steps::PathArgs;
+use crate::jobs_args::JobsArgs;
 use crate::log_args::LogArgs;
 use crate::release_args::OverrideArgs;
 
@@ -60,9 +60,8 @@ pub struct CopiesArgs {
     /// needs --new-cluster. What follows from a bug needs its own name, and a bug that --with injects is never accepted
     #[arg(long, value_name = "NAME,…", value_delimiter = ',')]
     pub accept: Vec<String>,
-    /// Number of worker threads; the default is the number of processors
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
-    pub jobs: Option<u16>,
+    #[command(flatten)]
+    pub(crate) jobs: JobsArgs,
 }
 
 impl CopiesArgs {

@@ -6,14 +6,12 @@ use campaign::jobs::Jobs;
 use engine::run::BugOverrides;
 use indicatif::ProgressBar;
 use rehearse::verdict::Inputs;
-use rehearse::{
-    Plan, Rehearsal, RollbackCheck, RunKey, RunResults, RunSettings, Runs, Workers,
-    rehearse_against,
-};
+use rehearse::{Plan, RollbackCheck, RunSettings, Runs, Workers, rehearse_against};
 use releases::{Release, RuleChange};
 use terminal::{Diagnosis, catch_interrupt, progress_bar};
 
 use crate::command::outcomes::{changed_rules, revertible_ids, unused_rules};
+use crate::jobs_args::JobsArgs;
 
 pub(crate) struct Runner {
     jobs: Jobs,
@@ -21,8 +19,8 @@ pub(crate) struct Runner {
 }
 
 impl Runner {
-    pub(crate) fn new(jobs: Option<u16>) -> Result<Self, Diagnosis> {
-        let jobs = Jobs::new(jobs)?;
+    pub(crate) fn new(jobs: JobsArgs) -> Result<Self, Diagnosis> {
+        let jobs = jobs.start()?;
         let bar = progress_bar(0, "{bar:30} {pos} of {len} runs, {elapsed}");
         if !bar.is_hidden() {
             // One run of a large cluster takes seconds.
@@ -56,7 +54,11 @@ impl Workers for Runner {
         self.jobs.count()
     }
 
-    fn map<T: Send>(&self, keys: &[RunKey], run: impl Fn(RunKey) -> T + Send + Sync) -> Vec<T> {
+    fn map<K: Copy + Send, T: Send>(
+        &self,
+        keys: &[K],
+        run: impl Fn(K) -> T + Send + Sync,
+    ) -> Vec<T> {
         let results = self.jobs.map(keys.to_vec(), run);
         results.into_iter().flatten().collect()
     }
@@ -75,19 +77,6 @@ impl Workers for Runner {
 
     fn is_interrupted(&self) -> bool {
         self.jobs.interrupted()
-    }
-}
-
-impl rehearse::recovery::Runner for Runner {
-    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<RunResults> {
-        self.bar.inc_length(count);
-        let mut results = RunResults::default();
-        for chunk in (0..count).collect::<Vec<_>>().chunks(self.jobs.count()) {
-            let runs = self.jobs.map(chunk.to_vec(), run);
-            runs.into_iter().flatten().for_each(|run| results.add(run));
-            self.bar.inc(chunk.len() as u64);
-        }
-        (!self.jobs.interrupted()).then_some(results)
     }
 }
 

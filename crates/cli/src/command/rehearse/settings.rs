@@ -122,7 +122,7 @@ impl CopiesArgs {
         self.live_copies |= earlier.live_copies;
         prepend(&mut self.assume, earlier.assume);
         prepend(&mut self.accept, earlier.accept);
-        fill(&mut self.jobs, earlier.jobs);
+        fill(&mut self.jobs.jobs, earlier.jobs.jobs);
     }
 
     /// Checks what only the command line and the files together can tell.
