@@ -2,21 +2,16 @@
 
 use std::fs;
 
-use invariants::known_failures::{KnownFailure, findings};
+use invariants::bug_names;
+use invariants::known_failures::KnownFailure;
 use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::{files, root};
 use releases::{KNOWN_BUGS, KnownBug, harm};
 use scenario::parse;
 
-fn names() -> impl Iterator<Item = &'static str> {
-    let bugs = KNOWN_BUGS.iter().map(|bug| bug.id);
-    let findings = findings().map(|(name, _)| name);
-    bugs.chain(findings).chain(invariants::bugs_of_real_nodes())
-}
-
 #[test]
 fn every_known_bug_has_one_short_sentence_in_any_letter_case() {
-    for name in names() {
+    for name in bug_names() {
         let sentence = harm(name).expect(name).sentence;
         let is_one_sentence = sentence.ends_with('.') && !sentence.contains(". ");
         assert!(is_one_sentence && sentence.len() <= 100, "{name}");
@@ -24,7 +19,7 @@ fn every_known_bug_has_one_short_sentence_in_any_letter_case() {
             assert_eq!(harm(&spelling), harm(name), "{name}");
             assert_eq!(KnownFailure::named(&spelling), KnownFailure::named(name));
         }
-        let equals = names().filter(|other| other.eq_ignore_ascii_case(name));
+        let equals = bug_names().filter(|other| other.eq_ignore_ascii_case(name));
         assert_eq!(equals.count(), 1, "{name}");
     }
     assert_eq!(harm("no-such-bug"), None);
@@ -48,7 +43,7 @@ fn bugs_of_page(page: &str) -> Vec<&'static str> {
     let citing = KNOWN_BUGS.iter().filter(|bug| {
         bug.source.contains(&doc) || bug.scenario.is_some_and(|path| path.ends_with(&scenario))
     });
-    let named = names().filter(|name| name.eq_ignore_ascii_case(page));
+    let named = bug_names().filter(|name| name.eq_ignore_ascii_case(page));
     named.chain(citing.map(|bug| bug.id)).collect()
 }
 
@@ -80,7 +75,10 @@ fn a_bug_has_the_severity_of_its_page() {
 #[test]
 fn explain_shows_the_harm_under_the_canonical_name() {
     let index = run_cli(&["explain", "--json"]).json();
-    assert_eq!(index["harms"].as_object().unwrap().len(), names().count());
+    assert_eq!(
+        index["harms"].as_object().unwrap().len(),
+        bug_names().count()
+    );
     for (typed, key, name) in [
         ("unsynced-tail", "known_bug", "UNSYNCED-TAIL"),
         ("Cleared-ELR", "finding", "cleared-elr"),

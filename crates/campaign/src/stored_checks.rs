@@ -3,9 +3,7 @@
 use std::collections::BTreeSet;
 
 use engine::judge::{CheckResult, Checks, FailureKey, Status};
-use invariants::known_failures::findings;
 use invariants::{CheckSummary, Invariants, Skip};
-use releases::KNOWN_BUGS;
 use serde::{Deserialize, Serialize};
 
 /// Which invariants were checked and violated in one or more seeds. Older shard files lack this data, and get the empty default.
@@ -67,12 +65,7 @@ impl StoredChecks {
         is_skipped: impl Fn(Skip) -> bool,
     ) -> Checks {
         let invariants = Invariants::catalogue().into_iter().map(|(id, ..)| id);
-        let causes = KNOWN_BUGS
-            .iter()
-            .map(|bug| bug.id)
-            .chain(findings().map(|(name, _)| name))
-            .chain(invariants::bugs_of_real_nodes());
-        let names: BTreeSet<&'static str> = invariants.chain(causes).collect();
+        let names: BTreeSet<&'static str> = invariants.chain(invariants::bug_names()).collect();
         let intern = |name: &String| names.get(name.as_str()).copied();
         let mut check_details = CheckSummary::default();
         check_details.is_strict = self.is_strict;

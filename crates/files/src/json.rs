@@ -12,19 +12,9 @@ use raft_log::batch::{Batch, RecordView};
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use scenario::is_secret;
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 use serde_json::{Value, json};
 use terminal::{CommandError, Console};
-
-/// Serializes a slice by applying the function to one item at a time, so that a long list is never in memory as JSON.
-#[derive(Debug)]
-pub struct MappedSeq<'a, T, F>(pub &'a [T], pub F);
-
-impl<'a, T, V: Serialize, F: Fn(&'a T) -> V> Serialize for MappedSeq<'a, T, F> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_seq(self.0.iter().map(&self.1))
-    }
-}
 
 /// Prints one indented document with a trailing newline.
 pub fn print(console: &mut Console, document: &impl Serialize) -> Result<(), CommandError> {

@@ -113,6 +113,14 @@ pub fn sets_metadata_version(record: &VersionedRecord) -> bool {
     record.record.metadata_version().is_some()
 }
 
+/// Whether a record deletes a topic or a SCRAM credential.
+pub fn is_topic_or_credential_deletion(record: &VersionedRecord) -> bool {
+    matches!(
+        record.record,
+        MetadataRecord::RemoveTopic(_) | MetadataRecord::RemoveUserScramCredential(_)
+    )
+}
+
 /// A record of an unknown type is carried as a no-op record, and does not count as one.
 pub(crate) fn is_no_op_record(record: &VersionedRecord) -> bool {
     matches!(record.record, MetadataRecord::NoOp(_)) && record.as_opaque().is_none()

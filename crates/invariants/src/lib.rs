@@ -93,7 +93,9 @@ pub use check_summary::CheckSummary;
 pub use checkers::Invariants;
 #[doc(hidden)]
 pub use checkers::recheck::Recheck;
-pub use content::{CommittedBatch, is_no_op, records, sets_metadata_version};
+pub use content::{
+    CommittedBatch, is_no_op, is_topic_or_credential_deletion, records, sets_metadata_version,
+};
 #[doc(hidden)]
 pub use coverage::Comparison;
 use coverage::Coverage;
@@ -102,8 +104,8 @@ pub use explanation::Explanation;
 use invariant::{Check, Checker, Context};
 pub use invariant::{CheckKind, CustomInvariant, Invariant};
 pub use likely_causes::{
-    bugs_of_real_nodes, bugs_with_signature, has_same_subject, is_known_consequence, likely_causes,
-    modelled_exit,
+    bug_names, bugs_of_real_nodes, bugs_with_signature, has_same_subject, is_known_consequence,
+    likely_causes, modelled_exit,
 };
 pub use liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 pub use logged_fault::LoggedFault;

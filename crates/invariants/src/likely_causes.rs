@@ -3,12 +3,12 @@
 
 use node::ExitReason;
 use raft::Assertion;
-use releases::{KnownBug, Release};
+use releases::{KNOWN_BUGS, KnownBug, Release};
 
 use crate::breach::{Breach, Symptom};
 use crate::check_summary::CheckSummary;
 use crate::explanation::Explanation;
-use crate::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition};
+use crate::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition, findings};
 use crate::mechanisms::STANDBY_REFUSES_DELETION;
 use crate::signature::general_signature;
 use crate::violation::Violation;
@@ -40,6 +40,13 @@ const THROWING_METHODS: [(&str, Assertion); 8] = [
 /// The names of the bugs that occur only on real Kafka nodes, because the model does not have them.
 pub fn bugs_of_real_nodes() -> impl Iterator<Item = &'static str> + Clone {
     std::iter::once(STANDBY_REFUSES_DELETION)
+}
+
+/// The names of all known bugs: those of releases, the findings, and the bugs of real nodes.
+pub fn bug_names() -> impl Iterator<Item = &'static str> {
+    let bugs = KNOWN_BUGS.iter().map(|bug| bug.id);
+    bugs.chain(findings().map(|(name, _)| name))
+        .chain(bugs_of_real_nodes())
 }
 
 /// Whether `violation` is a known consequence of the bug or finding `cause`.

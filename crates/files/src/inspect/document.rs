@@ -10,11 +10,12 @@ use scenario::is_secret;
 use serde::Serialize;
 use serde::ser::{SerializeMap as _, Serializer};
 use serde_json::{Value, json};
+use viewer::MappedSlice;
 
 use super::InspectReport;
 use super::file_report::{Content, FileReport, PositionedBatch};
 use super::source::SourceKind;
-use crate::json::{self, MappedSeq, Secrets};
+use crate::json::{self, Secrets};
 use crate::misplaced_secret::{has_joined_line, has_secret_key};
 
 /// A serializable report. Batches are converted one at a time to limit memory use.
@@ -41,7 +42,7 @@ impl Serialize for Document<'_> {
             map.serialize_entry("topic_folders", &report.topic_folders)?;
         }
         let secrets = self.secrets;
-        let files = MappedSeq(report.files.as_slice(), |file| FileDocument {
+        let files = MappedSlice(report.files.as_slice(), |file| FileDocument {
             file,
             secrets,
         });
@@ -71,7 +72,7 @@ impl Serialize for FileDocument<'_> {
         map.serialize_entry("kind", file.kind.name())?;
         map.serialize_entry("size", &file.size)?;
         if let Content::Batches(batches) = &file.content {
-            let batches = MappedSeq(batches.as_slice(), |entry| batch_json(entry, *secrets));
+            let batches = MappedSlice(batches.as_slice(), |entry| batch_json(entry, *secrets));
             map.serialize_entry("batches", &batches)?;
         } else if let Some((name, value)) = content(&file.content, *secrets) {
             map.serialize_entry(name, &value)?;

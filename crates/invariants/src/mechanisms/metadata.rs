@@ -7,12 +7,12 @@ use image::loader::BatchLoader;
 use image::{Dialect, MetadataImage, Provenance};
 use node::{Callback, Listener};
 use records::NodeId;
-use records::metadata::{MetadataRecord, RemoveUserScramCredentialRecord, VersionedRecord};
+use records::metadata::{RemoveUserScramCredentialRecord, VersionedRecord};
 use releases::{KnownBug, Release, Rules, SupportedConfigs};
 
 use super::checked::Checked;
 use crate::committed_history::ImageReplay;
-use crate::content::{CommittedBatch, batches_from};
+use crate::content::{CommittedBatch, batches_from, is_topic_or_credential_deletion};
 use crate::entries::Key;
 use crate::explanation::Explanation;
 use crate::logs::Logs;
@@ -107,7 +107,8 @@ impl Deliveries {
                 };
                 if is_risky
                     && self.deltas.len() < MAX_TRIGGERS
-                    && records_in(logs, &offsets).any(|(_, record)| is_deletion(record))
+                    && records_in(logs, &offsets)
+                        .any(|(_, record)| is_topic_or_credential_deletion(record))
                 {
                     self.deltas.push(RiskyDelta {
                         node: Some(node),
@@ -248,13 +249,6 @@ fn credential_changes(base: &MetadataImage, snapshot: &MetadataImage) -> Vec<Ver
     let users = snapshot.scram().iter();
     let writes = users.map(|user| VersionedRecord::new(0, user.clone()));
     writes.chain(removals).collect()
-}
-
-fn is_deletion(record: &VersionedRecord) -> bool {
-    matches!(
-        record.record,
-        MetadataRecord::RemoveTopic(_) | MetadataRecord::RemoveUserScramCredential(_)
-    )
 }
 
 fn batches_in<'a>(

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use image::loader::BatchLoader;
 use image::parts::configs::TOPIC;
 use image::{Delta, Dialect, MetadataImage, Provenance};
+use invariants::is_topic_or_credential_deletion;
 use raft_log::batch::Batch;
 use records::OffsetAndEpoch;
 use records::metadata::{MetadataRecord, RecordKind, VersionedRecord};
@@ -106,13 +107,6 @@ fn take_orphans(records: &mut Vec<VersionedRecord>) -> Vec<VersionedRecord> {
     records.extract_if(.., is_orphan).collect()
 }
 
-fn is_deletion(record: &VersionedRecord) -> bool {
-    matches!(
-        record.record,
-        MetadataRecord::RemoveTopic(_) | MetadataRecord::RemoveUserScramCredential(_)
-    )
-}
-
 /// The default of `metadata.log.max.snapshot.interval.ms`.
 const SNAPSHOT_INTERVAL_MS: i64 = 3_600_000;
 
@@ -125,7 +119,11 @@ pub(super) fn last_correction<'a>(batches: impl Iterator<Item = &'a Batch>) -> O
         )
     };
     batches
-        .skip_while(|batch| !relevant_records(batch).iter().any(is_deletion))
+        .skip_while(|batch| {
+            !relevant_records(batch)
+                .iter()
+                .any(is_topic_or_credential_deletion)
+        })
         .filter(|batch| relevant_records(batch).iter().any(is_update))
         .last()
         .map(Batch::base_offset)
@@ -220,7 +218,7 @@ impl<'a> Replay<'a> {
         let mut snapshot = stored.flat_map(relevant_records).collect();
         let orphans = take_orphans(&mut snapshot);
         let mut records = batches.iter().flat_map(|(_, records)| records);
-        let has_deletion = records.any(is_deletion);
+        let has_deletion = records.any(is_topic_or_credential_deletion);
         (has_deletion || !orphans.is_empty()).then_some(Replay {
             snapshot,
             orphans,

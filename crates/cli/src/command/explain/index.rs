@@ -1,7 +1,6 @@
 //! The kinds of names that `explain` knows, and the names of each.
 
-use invariants::known_failures::findings;
-use invariants::{Invariants, Skip};
+use invariants::{Invariants, Skip, bug_names};
 use releases::{KNOWN_BUGS, Release, RuleRow};
 use scenario::condition_table::CONDITIONS;
 use serde_json::{Value, json};
@@ -137,14 +136,6 @@ impl Kind {
 
 pub(super) fn kinds() -> [&'static str; KINDS.len()] {
     KINDS.map(|(_, [name, ..])| name)
-}
-
-fn bug_names() -> impl Iterator<Item = &'static str> {
-    KNOWN_BUGS
-        .iter()
-        .map(|bug| bug.id)
-        .chain(findings().map(|(name, _)| name))
-        .chain(invariants::bugs_of_real_nodes())
 }
 
 /// The names that `query` may be a typo or a part of, the nearest first.
