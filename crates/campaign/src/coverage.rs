@@ -39,7 +39,7 @@ impl Summary {
 pub(super) fn read_state_file(path: &Path, option: &str) -> Result<String, Diagnosis> {
     let unreadable = |reason: String| {
         Diagnosis::new(format!("the file of earlier runs cannot be read: {reason}"))
-            .at(path.display().to_string())
+            .at(path.display())
             .advice(format!("name a file that you can read with {option}"))
     };
     match regular::read(path, MAX_COVERAGE_BYTES) {
@@ -52,7 +52,7 @@ pub(super) fn read_state_file(path: &Path, option: &str) -> Result<String, Diagn
 /// The error for a file that later runs would read. `failure` says what cannot be done.
 pub(super) fn write_error(path: &Path, failure: &str, error: &io::Error) -> Diagnosis {
     Diagnosis::new(format!("{failure}: {error}"))
-        .at(path.display().to_string())
+        .at(path.display())
         .advice(files::new_folder::write_advice(error))
 }
 
@@ -65,7 +65,7 @@ impl CoverageFile {
     pub fn read(path: &Path) -> Result<Self, Diagnosis> {
         let unreadable = |found: String| {
             Diagnosis::new("the coverage of earlier runs cannot be read")
-                .at(path.display().to_string())
+                .at(path.display())
                 .expected("a file that `explore --coverage` wrote")
                 .found(found)
                 .advice("name another file, or remove this one to begin again")

@@ -171,7 +171,7 @@ fn failed_key(key: &str) -> String {
 
 fn unreadable(path: &Path, found: String) -> Diagnosis {
     Diagnosis::new("the seeds of earlier runs cannot be read")
-        .at(path.display().to_string())
+        .at(path.display())
         .found(found)
         .advice("remove this file to begin with the first seed again")
 }

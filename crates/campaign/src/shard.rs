@@ -111,13 +111,13 @@ impl ShardFile {
     pub fn read(path: &Path) -> Result<Self, Diagnosis> {
         let unreadable = |reason: &str| {
             Diagnosis::new("this is not the file of a shard")
-                .at(path.display().to_string())
+                .at(path.display())
                 .expected("a file that `explore --shard I/N --out FILE` wrote")
                 .found(escape_unprintable(reason))
         };
         let text = files::text_file::read(path, MAX_SHARD_BYTES).map_err(|reason| {
             Diagnosis::new("the file of a shard cannot be read")
-                .at(path.display().to_string())
+                .at(path.display())
                 .found(escape_unprintable(&reason))
                 .advice("name the files that `explore --shard I/N --out FILE` wrote")
         })?;

@@ -83,8 +83,8 @@ pub(crate) fn check_drivers(releases: impl IntoIterator<Item = Release>) -> Resu
     for jars in releases.into_iter().filter_map(Jars::for_release) {
         jars.check().map_err(|error| {
             Diagnosis::new("kraftsim cannot drive these jars, so there is no verdict")
-                .at(jars.path().display().to_string())
-                .found(error.to_string())
+                .at(jars.path().display())
+                .found(error)
                 .advice(
                     "docs/real-nodes.md says what a build needs; \
                          KRAFTSIM_JAVA_OPTS=-ea shows the JVM's output",

@@ -21,7 +21,7 @@ pub(crate) fn reject(
 
 /// An error of another crate, as the user sees it.
 pub(crate) fn diagnosis(error: impl std::fmt::Display) -> Diagnosis {
-    Diagnosis::new(error.to_string())
+    Diagnosis::new(error)
 }
 
 /// The number of the line that has the byte at `offset`.

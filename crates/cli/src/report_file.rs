@@ -35,7 +35,7 @@ pub(crate) fn check(path: Option<&Path>) -> Result<(), Diagnosis> {
         }),
         Some(path) if path.symlink_metadata().is_ok() && !path.is_dir() => {
             Err(Diagnosis::new("this file exists, and is not a report of kraftsim, or has additions")
-                .at(path.display().to_string())
+                .at(path.display())
                 .advice("--report creates a new file, or replaces an earlier report; use another name, or remove the file"))
         }
         Some(path) => check_new_file(path, OPTION),

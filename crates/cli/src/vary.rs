@@ -95,7 +95,7 @@ impl Variant {
     pub(crate) fn check_scenario(&self) -> Result<(), Diagnosis> {
         parse_checked(&self.source.text)
             .map(drop)
-            .map_err(|problem| diagnosis(problem, &self.source).found(self.combination.to_string()))
+            .map_err(|problem| diagnosis(problem, &self.source).found(&self.combination))
     }
 }
 

@@ -17,7 +17,7 @@ pub struct UnsupportedVersion(String);
 impl UnsupportedVersion {
     /// Converts the error into a diagnosis that points to `file`.
     pub fn at(&self, file: &Path) -> Diagnosis {
-        Diagnosis::new(self.to_string()).at(file.display().to_string())
+        Diagnosis::new(self.to_string()).at(file.display())
     }
 }
 

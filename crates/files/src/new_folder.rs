@@ -110,7 +110,7 @@ pub fn check_different(targets: &[(&str, &Option<PathBuf>)]) -> Result<(), Diagn
         let path: PathBuf = path.components().collect();
         if let Some(other) = options_by_path.insert(path.clone(), option) {
             let error = Diagnosis::new(format!("{other} and {option} have the same name"));
-            return Err(error.at(path.display().to_string()).advice("use two names"));
+            return Err(error.at(path.display()).advice("use two names"));
         }
     }
     Ok(())
@@ -123,7 +123,7 @@ pub fn check_new_file(path: &Path, option: &str) -> Result<(), Diagnosis> {
         let example = path.join("name-of-a-file");
         return Err(
             Diagnosis::new(format!("{option} creates a file, and this is a folder"))
-                .at(path.display().to_string())
+                .at(path.display())
                 .advice(format!("name a file, such as {}", example.display())),
         );
     }
@@ -150,7 +150,7 @@ pub fn check_folder(path: &Path, option: &str) -> Result<(), Diagnosis> {
     } else {
         return Ok(());
     };
-    Err(diagnosis.at(existing.display().to_string()))
+    Err(diagnosis.at(existing.display()))
 }
 
 fn check_writable(folder: &Path) -> io::Result<()> {
@@ -200,7 +200,7 @@ pub fn discard_partial_file(path: &Path, error: &io::Error) -> Diagnosis {
 
 /// The error for a file that was not written.
 pub fn write_error(path: &Path, error: &io::Error) -> Diagnosis {
-    Diagnosis::new(format!("the file cannot be written: {error}")).at(path.display().to_string())
+    Diagnosis::new(format!("the file cannot be written: {error}")).at(path.display())
 }
 
 fn validate_name(name: &str) -> Result<String, WriteError> {
@@ -220,7 +220,7 @@ impl WriteError {
             }
             WriteError::Io { path, error } => {
                 Diagnosis::new(format!("{option} cannot write this: {error}"))
-                    .at(path.display().to_string())
+                    .at(path.display())
                     .advice(write_advice(error))
             }
             WriteError::Name { .. } | WriteError::Disk(_) => {
@@ -250,7 +250,7 @@ impl NewFolder {
         let name = dir.file_name().and_then(|name| name.to_str());
         let Some(name) = name else {
             let message = format!("{option} needs the name of a new folder");
-            return Err(Diagnosis::new(message).at(dir.display().to_string()));
+            return Err(Diagnosis::new(message).at(dir.display()));
         };
         let folder = NewFolder::create_with(folder_of(dir), name, access)
             .map_err(|error| error.to_diagnosis(option))?;

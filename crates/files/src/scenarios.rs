@@ -64,7 +64,7 @@ pub fn find_one(path: &Path) -> Result<ScenarioText, Diagnosis> {
     match (sources.pop(), sources.len()) {
         (Some(source), 0) => Ok(source),
         (_, others) => Err(Diagnosis::new("this command takes one scenario at a time")
-            .at(path.display().to_string())
+            .at(path.display())
             .found(format!("{} scenarios", others + 1))),
     }
 }
@@ -106,8 +106,7 @@ pub fn rebase_paths(text: &str, from: &Path, to: &Path) -> Result<String, Diagno
 fn relative_prefix(target: &Path, base: &Path) -> Result<String, Diagnosis> {
     let canonicalize = |folder: &Path| {
         fs::canonicalize(folder).map_err(|error| {
-            Diagnosis::new(format!("the folder cannot be used: {error}"))
-                .at(folder.display().to_string())
+            Diagnosis::new(format!("the folder cannot be used: {error}")).at(folder.display())
         })
     };
     let prefix =
@@ -116,7 +115,7 @@ fn relative_prefix(target: &Path, base: &Path) -> Result<String, Diagnosis> {
         Some("") => Ok(String::new()),
         Some(prefix) => Ok(format!("{prefix}/")),
         None => Err(Diagnosis::new("a scenario cannot name this folder")
-            .at(prefix.display().to_string())
+            .at(prefix.display())
             .found("a name that is not UTF-8")),
     }
 }
@@ -126,13 +125,13 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
         .to_str()
         .ok_or_else(|| cannot_read(dir).found("its name is not UTF-8"))?;
     let tree = crate::read_local_tree(root, &mut Budget::default(), &mut read_policy)
-        .map_err(|error| cannot_read(dir).found(error.to_string()))?;
+        .map_err(|error| cannot_read(dir).found(error))?;
     let files = tree
         .into_complete_files()
         .map_err(|not_read| cannot_read(dir).with_unreadable(&not_read))?;
     if files.is_empty() {
         return Err(Diagnosis::new("there is no scenario in this directory")
-            .at(dir.display().to_string())
+            .at(dir.display())
             .advice(format!(
                 "scenarios are files whose names end in .{EXTENSION}"
             )));
@@ -163,7 +162,7 @@ fn read_policy(entry: &Candidate) -> ReadPolicy {
 }
 
 fn cannot_read(path: &Path) -> Diagnosis {
-    Diagnosis::new("scenarios cannot be read").at(path.display().to_string())
+    Diagnosis::new("scenarios cannot be read").at(path.display())
 }
 
 #[cfg(test)]

@@ -71,7 +71,7 @@ pub fn reject_if_server_log(path: &Path) -> Result<(), Diagnosis> {
         Some(format!("{name}: {}", symptom.meaning))
     });
     let error = Diagnosis::new("this is the log of a server, not its configuration or its data")
-        .at(path.display().to_string())
+        .at(path.display())
         .advice("run `kraftsim collect -c server.properties -o host-1.tar.gz` on each node, and give the archives to `kraftsim diagnose`");
     Err(symptoms.take(MAX_SYMPTOMS).fold(error, Diagnosis::found))
 }

@@ -36,9 +36,9 @@ pub struct Diagnosis {
 
 impl Diagnosis {
     /// Creates an error from its description: one sentence without a full stop.
-    pub fn new(message: impl Into<String>) -> Self {
+    pub fn new(message: impl fmt::Display) -> Self {
         Diagnosis {
-            message: message.into(),
+            message: message.to_string(),
             location: None,
             expected: None,
             found: Vec::new(),
@@ -48,22 +48,22 @@ impl Diagnosis {
 
     /// Sets the location of the error: a file, possibly with a line number or a byte position.
     #[must_use]
-    pub fn at(mut self, location: impl Into<String>) -> Self {
-        self.location = Some(location.into());
+    pub fn at(mut self, location: impl fmt::Display) -> Self {
+        self.location = Some(location.to_string());
         self
     }
 
     /// Sets the expected value.
     #[must_use]
-    pub fn expected(mut self, expected: impl Into<String>) -> Self {
-        self.expected = Some(expected.into());
+    pub fn expected(mut self, expected: impl fmt::Display) -> Self {
+        self.expected = Some(expected.to_string());
         self
     }
 
     /// Adds an actual value, unless the error already has it.
     #[must_use]
-    pub fn found(mut self, found: impl Into<String>) -> Self {
-        let found = found.into();
+    pub fn found(mut self, found: impl fmt::Display) -> Self {
+        let found = found.to_string();
         if !self.found.contains(&found) {
             self.found.push(found);
         }
@@ -79,8 +79,8 @@ impl Diagnosis {
 
     /// Sets a hint on how to fix the error.
     #[must_use]
-    pub fn advice(mut self, advice: impl Into<String>) -> Self {
-        self.advice = Some(advice.into());
+    pub fn advice(mut self, advice: impl fmt::Display) -> Self {
+        self.advice = Some(advice.to_string());
         self
     }
 

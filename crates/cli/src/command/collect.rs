@@ -139,7 +139,7 @@ fn check_outside_log_dirs(path: &Path, dirs: &[String]) -> Result<(), Diagnosis>
         return Err(Diagnosis::new(
             "the archive would be in a log directory, which collect only reads",
         )
-        .at(path.display().to_string())
+        .at(path.display())
         .advice("name a file elsewhere"));
     }
     Ok(())

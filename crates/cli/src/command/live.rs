@@ -56,15 +56,15 @@ fn serve(
             (LiveError::Record(_), Some(recording)) => recording,
             _ => path,
         };
-        Diagnosis::new(error.to_string())
-            .at(location.display().to_string())
+        Diagnosis::new(&error)
+            .at(location.display())
             .advice(error.advice())
     };
     let overrides = args.overrides.overrides()?;
     let rules = args.overrides.rules_of(release)?;
     let config = read_config(&rules, path)?.map_err(|error| {
-        Diagnosis::new(error.to_string())
-            .at(path.display().to_string())
+        Diagnosis::new(error)
+            .at(path.display())
             .advice("correct the property; Kafka refuses it, too")
     })?;
     check_output_file(args.record.as_deref(), "--record")?;

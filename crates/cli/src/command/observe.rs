@@ -43,9 +43,7 @@ impl ObserveArgs {
             if let Err(problem) = parse_checked(&format!("{}\nexpect {condition}\n", source.text))
                 && problem.span.start > source.text.len()
             {
-                return Err(Diagnosis::new(problem.to_string())
-                    .at("--observe")
-                    .found(question.to_string()));
+                return Err(Diagnosis::new(problem).at("--observe").found(question));
             }
         }
         Ok(())

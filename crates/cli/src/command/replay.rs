@@ -127,7 +127,7 @@ pub fn run(args: &ReplayArgs, console: &mut Console) -> Result<Exit, CommandErro
         && first.scenario != second.scenario
     {
         let message = "this is a recording of another scenario, or the scenario was changed since";
-        let error = Diagnosis::new(message).at(path.display().to_string());
+        let error = Diagnosis::new(message).at(path.display());
         let advice = "record it again with `kraftsim run --trace --json`";
         return Err(error.advice(advice).into());
     }
@@ -159,7 +159,7 @@ impl RunTrace {
 fn read_recording(path: &Path) -> Result<RunTrace, Diagnosis> {
     let read_error = |reason: String| {
         Diagnosis::new("the recorded run cannot be read")
-            .at(path.display().to_string())
+            .at(path.display())
             .expected("the output of `kraftsim run --trace --json` for one scenario")
             .found(reason)
     };
@@ -171,7 +171,7 @@ fn read_recording(path: &Path) -> Result<RunTrace, Diagnosis> {
         let message = format!(
             "this file has version {version}, and this kraftsim reads version {FORMAT_VERSION}; use a newer kraftsim"
         );
-        return Err(Diagnosis::new(message).at(path.display().to_string()));
+        return Err(Diagnosis::new(message).at(path.display()));
     }
     let recorded: Recording = serde_json::from_slice(&bytes).map_err(|error| {
         let (line, column) = (error.line(), error.column());

@@ -115,7 +115,7 @@ fn read(
 ) -> Result<InspectReport, Diagnosis> {
     let unreadable = |reason: &dyn Display| {
         let error = Diagnosis::new("the input cannot be read").at(path);
-        error.found(reason.to_string())
+        error.found(reason)
     };
     let (local, name, mut in_use) = (Path::new(path), path::file_name(path), Vec::new());
     let is_dir = local

@@ -18,8 +18,7 @@ use terminal::Diagnosis;
 pub(crate) fn read_bytes(path: &Path) -> Result<Bytes, Diagnosis> {
     server_log::reject_if_server_log(path)?;
     regular::read(path, MAX_CONFIG_BYTES).map_err(|error| {
-        Diagnosis::new(format!("cannot read the configuration: {error}"))
-            .at(path.display().to_string())
+        Diagnosis::new(format!("cannot read the configuration: {error}")).at(path.display())
     })
 }
 

@@ -81,7 +81,7 @@ pub(in crate::command) fn at_line(
     let example = nearest.map_or_default(|(_, line, _)| format!(", such as {line}"));
     Err(
         Diagnosis::new(format!("--from-line: line {number} {problem}"))
-            .at(source.name.clone())
+            .at(&source.name)
             .advice(format!("give the number of a line with a command{example}")),
     )
 }
@@ -169,8 +169,8 @@ pub(super) fn refuse(
             "give an earlier line to --from-line; in a cluster at rest, --window 600ms covers one idle write"
         }
     };
-    Err(Diagnosis::new(reason.to_string())
-        .at(source.name.clone())
+    Err(Diagnosis::new(reason)
+        .at(&source.name)
         .advice(advice)
         .into())
 }

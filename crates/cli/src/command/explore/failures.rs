@@ -167,8 +167,7 @@ fn folder_for(
             return Ok((name, true));
         }
     }
-    Err(Diagnosis::new("there is no free name for a failure")
-        .at(args.failures.display().to_string()))
+    Err(Diagnosis::new("there is no free name for a failure").at(args.failures.display()))
 }
 
 fn contains_failure(folder: &Path, failure: &DistinctFailure) -> Result<bool, Diagnosis> {
@@ -359,8 +358,8 @@ pub(super) fn create_folder(
 ) -> Result<(), Diagnosis> {
     NewFolder::create_filled(parent, name, fill).map_err(|error| {
         Diagnosis::new("a failure cannot be written")
-            .at(parent.display().to_string())
-            .found(error.to_string())
+            .at(parent.display())
+            .found(error)
             .advice("name another folder with --failures, or write none with --no-failures")
     })
 }

@@ -44,7 +44,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     let mut combined = merged.file;
     let mut args = stored_options::decode_args(&combined, &merge.jars).map_err(|reason| {
         Diagnosis::new("the options of the shards cannot be read")
-            .at(files[0].0.display().to_string())
+            .at(files[0].0.display())
             .found(escape_unprintable(&reason))
             .advice(
                 "merge with the kraftsim that ran them, and name each \

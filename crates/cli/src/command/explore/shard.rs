@@ -52,7 +52,7 @@ fn open_or_create(
         None => return Ok(existing),
     };
     Err(Diagnosis::new("this file belongs to another shard")
-        .at(path.display().to_string())
+        .at(path.display())
         .found(difference)
         .advice(advice))
 }
@@ -64,7 +64,7 @@ fn other_revision_error(file: &ShardFile, path: &Path) -> Diagnosis {
     Diagnosis::new(format!(
         "kraftsim {writer} began this shard, and its seeds have other runs in this kraftsim"
     ))
-    .at(path.display().to_string())
+    .at(path.display())
     .found(format!("the results of {ran}: {counts}"))
     .advice(format!(
         "continue it with kraftsim {writer}, or name another file with --out; `kraftsim merge {}` reports what it has",

@@ -103,8 +103,8 @@ pub(super) fn decode_args(file: &ShardFile, builds: &[Release]) -> Result<Explor
 
 pub(super) fn jars_read_error(jars: &Jars, error: &DriverError) -> Diagnosis {
     Diagnosis::new("these jars cannot be read, so there is no verdict")
-        .at(jars.path().display().to_string())
-        .found(error.to_string())
+        .at(jars.path().display())
+        .found(error)
 }
 
 /// A single option value: the comma-separated release names, with a digest in place of each class path.

@@ -40,7 +40,7 @@ impl UpgradeArgs {
         };
         let path = UpgradePath::parse(1, &text);
         path.map(Some)
-            .map_err(|error| Diagnosis::new(error.to_string()).at("--steps"))
+            .map_err(|error| Diagnosis::new(error).at("--steps"))
     }
 
     /// The pairs of releases that paths connect; empty without `--from` and `--to`.

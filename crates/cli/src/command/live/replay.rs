@@ -42,7 +42,7 @@ pub(super) fn run(
 ) -> Result<Exit, CommandError> {
     let read_error = |reason: String| {
         Diagnosis::new("the recording cannot be read")
-            .at(path.display().to_string())
+            .at(path.display())
             .expected("a file that `kraftsim live --record` wrote")
             .found(escape_unprintable(&reason))
     };

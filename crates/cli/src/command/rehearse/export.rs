@@ -118,7 +118,7 @@ fn check_outside_data(
             return Err(Diagnosis::new(format!(
                 "{option} would write into a directory that is only read"
             ))
-            .at(target.display().to_string())
+            .at(target.display())
             .found(format!("it is inside {location}"))
             .advice("name a folder outside of the nodes' directories"));
         }

@@ -17,7 +17,7 @@ const VERSION: u64 = 2;
 
 pub(crate) fn read_text(file: &Path) -> Result<String, Diagnosis> {
     text_file::read(file, MAX_CONFIG_BYTES).map_err(|reason| {
-        Diagnosis::new(format!("the path cannot be read: {reason}")).at(file.display().to_string())
+        Diagnosis::new(format!("the path cannot be read: {reason}")).at(file.display())
     })
 }
 
@@ -29,8 +29,7 @@ impl PathFile {
             let line = problem.position(&text).line;
             of_problem(problem).at(format!("{}:{line}", file.display()))
         })?;
-        let is_old =
-            version(&text).map_err(|error| error.at(file.display().to_string()))? < VERSION;
+        let is_old = version(&text).map_err(|error| error.at(file.display()))? < VERSION;
         let mut reader = Reader {
             folder: file.parent().unwrap_or(Path::new("")),
             parser: SettingParser::new(),

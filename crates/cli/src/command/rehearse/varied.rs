@@ -50,7 +50,7 @@ pub(super) fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, Co
     let variants = args.vary.variants(&source)?;
     for variant in &variants {
         let parsed = PathFile::parse(&variant.source.text, &source.path);
-        parsed.map_err(|error| error.found(variant.combination.to_string()))?;
+        parsed.map_err(|error| error.found(&variant.combination))?;
     }
     let command = repeat_command(&console.typed, &TABLE_OPTIONS);
     let (mut cells, mut warnings) = (Vec::new(), Vec::new());

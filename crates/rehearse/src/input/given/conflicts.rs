@@ -205,7 +205,7 @@ fn unreachable_controller(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diag
         error(&format!(
             "service {name} has the name {host} on none of the networks that both are on"
         ))
-        .at(client.file.as_str())
+        .at(&client.file)
         .advice("give both services a common entry in `networks`")
     })
 }

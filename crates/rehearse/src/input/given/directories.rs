@@ -130,7 +130,7 @@ impl Directories {
             if let Some(archive) = archive {
                 let error = Diagnosis::new("this is only a part of what kraftsim collect wrote");
                 return Err(error
-                    .at(archive.display().to_string())
+                    .at(archive.display())
                     .advice("name the archive itself, as it was written"));
             }
         }

@@ -136,7 +136,7 @@ fn check_no_quorum_settings(service: &Service, name: &str) -> Result<(), Diagnos
         return Ok(());
     }
     Err(Diagnosis::new(format!("service {name} has KRaft settings but no roles, and its image is unknown"))
-        .at(service.file.as_str())
+        .at(&service.file)
         .expected("KAFKA_PROCESS_ROLES and KAFKA_NODE_ID")
         .found(service.image.as_deref().unwrap_or("no image"))
         .advice("add these, and what else the image sets, to a copy of the file; or run kraftsim collect in the container"))

@@ -263,7 +263,7 @@ impl HostCopy {
             .map_or(links, |archive| &archive.skipped);
         if let Some(archive_error) = skipped.iter().find(|entry| entry.path.is_empty()) {
             return Diagnosis::new(format!("the archive cannot be read: {}", archive_error.why))
-                .at(self.path.as_str())
+                .at(&self.path)
                 .advice("pack it again with tar and gzip, or name an unpacked copy");
         }
         let logs = self.logs.keys().map(|subpath| SkippedEntry {
@@ -272,7 +272,7 @@ impl HostCopy {
                 .to_owned(),
         });
         Diagnosis::new(format!("none of these log directories exists there: {}", dirs.join(", ")))
-            .at(self.path.as_str())
+            .at(&self.path)
             .expected(format!(
                 "a directory that holds {}: the log directory, one above it, or a copy of the host's tree",
                 meta_properties::FILE_NAME

@@ -360,7 +360,7 @@ fn check_directories_exist(unformatted: &[i32], inputs: &[InputNode]) -> Result<
                 "node {id} is named by --unformatted, but it is formatted"
             ))
             .at(path)
-            .found(file.name.as_str())
+            .found(&file.name)
             .advice(format!("remove --unformatted {id}")));
         }
     }
@@ -384,7 +384,7 @@ fn check_formatted(input: &InputNode) -> Result<(), Diagnosis> {
         "node {} is not formatted, and kraftsim cannot tell whether its command or its image formats it, and with which id",
         input.node()
     ))
-    .at(input.config_path.as_str())
+    .at(&input.config_path)
     .advice("if it does, give its id with --cluster-id, use --new-cluster, or name the base image with --image; if not, add --image other"))
 }
 
@@ -392,6 +392,6 @@ fn check_formatted(input: &InputNode) -> Result<(), Diagnosis> {
 pub fn no_such_node(nodes: &[NodeId], requested: NodeId) -> Diagnosis {
     Diagnosis::new(format!("no configuration is given for node {requested}"))
         .expected(format!("one of the nodes {}", nodes.iter().join(", ")))
-        .found(requested.to_string())
+        .found(requested)
         .advice("name its server.properties with -c")
 }

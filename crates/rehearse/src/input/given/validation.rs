@@ -92,7 +92,7 @@ fn accepted_config(source: &mut NodeSource, releases: &[Rules]) -> Result<Server
     let variables = variables.flat_map(|service| &service.environment.variables);
     let variables = variables.map(|(name, variable)| (name.as_str(), variable.value.as_str()));
     check_joined_lines(source.properties.iter().chain(variables))
-        .map_err(|error| error.at(source.file.clone()))?;
+        .map_err(|error| error.at(&source.file))?;
     check_not_zookeeper(source)?;
     let resolved = resolve_available(source.properties.iter(), &mut &*source);
     let (mut values, mut unresolved) =

@@ -104,7 +104,7 @@ impl ClusterFiles {
                 "run it without `all`, and name the bugs that it prints; `all` needs --new-cluster",
             ),
             Ok(accepted) => return Ok(accepted),
-            Err(error) => Diagnosis::new(error.to_string()).advice(match error {
+            Err(error) => Diagnosis::new(&error).advice(match error {
                 AcceptError::Unknown { nearest, .. } => {
                     format!("give a name that a rehearsal has printed, such as {nearest}")
                 }
