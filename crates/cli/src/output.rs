@@ -19,11 +19,6 @@ pub(crate) fn reject(
     Ok(Exit::BadInput)
 }
 
-/// An error of another crate, as the user sees it.
-pub(crate) fn diagnosis(error: impl std::fmt::Display) -> Diagnosis {
-    Diagnosis::new(error)
-}
-
 /// The number of the line that has the byte at `offset`.
 pub(crate) fn line_at(text: &str, offset: usize) -> usize {
     scenario::LineColumn::from_offset(text, offset).line

@@ -10,7 +10,7 @@ use engine::run::BugOverrides;
 use releases::{KNOWN_BUGS, Release, RuleChange, RuleError, Rules};
 use terminal::Diagnosis;
 
-use crate::output::{diagnosis, strings};
+use crate::output::strings;
 
 /// The options of a command that follows one release's rules.
 #[derive(Clone, Debug, Args)]
@@ -56,7 +56,7 @@ impl OverrideArgs {
         }
         // The release is arbitrary, because only duplicate rules are checked here.
         if let Err(error @ RuleError::Twice(..)) = Release::V4_4_0.with_rules(&self.rules) {
-            return Err(diagnosis(error));
+            return Err(Diagnosis::new(error));
         }
         Ok(BugOverrides {
             with: strings(self.added_ids()),
@@ -82,8 +82,8 @@ impl OverrideArgs {
 
     pub(crate) fn rules_of(&self, release: Release) -> Result<Rules, Diagnosis> {
         self.reject_overrides_on_jars(release)?;
-        let rules = self.overrides()?.rules(release).map_err(diagnosis)?;
-        rules.check().map_err(diagnosis)?;
+        let rules = self.overrides()?.rules(release).map_err(Diagnosis::new)?;
+        rules.check().map_err(Diagnosis::new)?;
         Ok(rules)
     }
 
@@ -111,7 +111,7 @@ impl OverrideArgs {
 pub(crate) fn with_rules(release: Release, rules: &[RuleChange]) -> Result<Release, Diagnosis> {
     release
         .with_rules(rules)
-        .map_err(|error| diagnosis(error).at("--rule"))
+        .map_err(|error| Diagnosis::new(error).at("--rule"))
 }
 
 /// The `--with`, `--rule` and `--without` flags that reproduce these overrides, each after a space. `with` holds ids of bugs and of

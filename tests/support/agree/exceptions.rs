@@ -3,7 +3,6 @@
 use std::fmt;
 use std::path::Path;
 
-use kraftsim::{Console, Style};
 use rehearse::input::given::NodesArgs;
 use rehearse::{Plan, PlannedNode, rehearse};
 use releases::Release;
@@ -114,9 +113,7 @@ fn phase_plan(base: &Path, expected: &Phase, spec: &PhaseSpec) -> Result<Plan, S
             .transpose()?,
     };
     let rules: Vec<_> = releases.iter().map(|release| release.rules()).collect();
-    let (mut out, mut err) = (Vec::new(), Vec::new());
-    let inputs = args.read(&rules, &mut Console::new(&mut out, &mut err, Style::Plain));
-    let inputs = inputs.map_err(|error| format!("{error:?}"))?;
+    let inputs = args.read(&rules).map_err(|error| format!("{error:?}"))?;
     let nodes = inputs.into_iter().zip(releases);
     let nodes = nodes.map(|(input, release)| PlannedNode {
         config: input.loaded.config,

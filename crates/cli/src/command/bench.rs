@@ -12,12 +12,11 @@ use releases::Release;
 use search::explore::{BugOverrides, DEFAULT_VOTERS, Exploration, RunMetrics, Workload};
 use serde::Serialize;
 use serde_json::{Value, json};
-use terminal::{CommandError, Console, Exit};
+use terminal::{CommandError, Console, Diagnosis, Exit};
 use upgrade::{Brokers, Generator};
 use viewer::summary::{Block, Summary, Tone};
 
 use crate::given_args::one_of;
-use crate::output::diagnosis;
 use crate::output_args::{OutputArgs, OutputFormat};
 
 /// Arguments of `kraftsim bench`.
@@ -164,7 +163,7 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
         return Ok(Exit::failed_if((!growth::run_like_library(file)?).into()));
     }
     if let Some(names) = &args.growth {
-        let rows = growth::measure(names).map_err(diagnosis)?;
+        let rows = growth::measure(names).map_err(Diagnosis::new)?;
         print(
             args,
             &json!({ "growth": rows }),

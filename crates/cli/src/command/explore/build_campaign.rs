@@ -9,7 +9,6 @@ use terminal::Diagnosis;
 use upgrade::{Brokers, Error, Generator};
 
 use super::arguments::ExploreArgs;
-use crate::output::diagnosis;
 
 impl ExploreArgs {
     pub(super) fn campaign(&self) -> Result<Campaign, Diagnosis> {
@@ -50,7 +49,7 @@ impl ExploreArgs {
             check_quorum_kind(profile, releases, selection)?;
             exploration_for_profile(profile, releases, overrides.clone())?
                 .with_selection(selection.clone())
-                .map_err(diagnosis)
+                .map_err(Diagnosis::new)
         };
         if self.profile != ProfileKind::Latest {
             return exploration(&self.profile).map(Campaign::from_exploration);
@@ -103,7 +102,7 @@ impl ExploreArgs {
             ]);
         }
         Campaign::from_upgrade_generator(generator, overrides).map_err(|error| {
-            let diagnosis = diagnosis(&error).at(self.title());
+            let diagnosis = Diagnosis::new(&error).at(self.title());
             match error {
                 Error::UnsupportedCluster(_) => {
                     diagnosis.advice("leave out --quorum dynamic, or begin on 3.9 or later")
@@ -137,10 +136,10 @@ pub(crate) fn exploration_for_profile(
 ) -> Result<Exploration, Diagnosis> {
     match profile {
         ProfileKind::Recipe { recipe, .. } => {
-            Exploration::from_recipe(recipe.clone(), releases, overrides).map_err(diagnosis)
+            Exploration::from_recipe(recipe.clone(), releases, overrides).map_err(Diagnosis::new)
         }
         ProfileKind::Faults(profile) => {
-            Exploration::new(*profile, releases, overrides).map_err(diagnosis)
+            Exploration::new(*profile, releases, overrides).map_err(Diagnosis::new)
         }
         ProfileKind::Latest => unreachable!("this is not a single exploration"),
     }

@@ -4,7 +4,6 @@
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 
 use clap::Parser;
 use kraftsim::{NodeId, Release};
@@ -13,7 +12,6 @@ use rehearse::input::given::NodesArgs;
 use rehearse::recovery::{Condition, Diagnosis, Procedure, ProcedureStep, Sequential, replay};
 use rehearse::verdict::{Inputs, NodeInput, Status};
 use rehearse::{Edit, Entity, Plan, PlannedNode, RunResults, UnknownReason, rehearse_against};
-use terminal::{Console, Style};
 
 use super::evidence::strip_segments;
 use super::{Incident, incidents_with, read_recording, strings};
@@ -80,12 +78,7 @@ enum Violation {
 
 fn read_nodes(arguments: &Arguments) -> Option<Nodes> {
     let release: Release = arguments.on.parse().unwrap();
-    let (mut out, mut err) = (io::sink(), io::sink());
-    let mut console = Console::new(&mut out, &mut err, Style::Plain);
-    let sources = arguments
-        .nodes
-        .read(&[release.rules()], &mut console)
-        .ok()?;
+    let sources = arguments.nodes.read(&[release.rules()]).ok()?;
     let nodes = sources.into_iter().map(|source| {
         let (id, mut input) = (source.node(), NodeInput::default());
         input.segments = source.segments;

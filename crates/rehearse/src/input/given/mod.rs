@@ -49,7 +49,7 @@ use releases::Rules;
 use scenario::limits::MAX_NODES;
 use scenario::moment;
 use storage_tool::ValueSource as _;
-use terminal::{CommandError, Console, Diagnosis};
+use terminal::Diagnosis;
 
 pub use self::container::image::Image;
 use self::directories::{Directories, Node};
@@ -144,18 +144,9 @@ impl NodesArgs {
     }
 
     /// Reads the configurations of the nodes, and the files in their directories that a controller needs. At least one of `releases`
-    /// must accept each configuration. Missing directories, and files that were not read completely, are errors.
-    pub fn read(
-        &self,
-        releases: &[Rules],
-        console: &mut Console,
-    ) -> Result<Vec<InputNode>, CommandError> {
-        let mut warnings = Vec::new();
-        let nodes = self.read_nodes(&[], releases, &Setup::default(), &mut warnings);
-        for warning in warnings {
-            writeln!(console.err, "warning: {warning}")?;
-        }
-        Ok(nodes?)
+    /// must accept each configuration. Missing directories, and files that were not read completely, are errors. Warnings are dropped.
+    pub fn read(&self, releases: &[Rules]) -> Result<Vec<InputNode>, Diagnosis> {
+        self.read_nodes(&[], releases, &Setup::default(), &mut Vec::new())
     }
 
     pub(crate) fn read_nodes(
