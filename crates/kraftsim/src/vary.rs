@@ -4,7 +4,7 @@ use std::fmt;
 
 use engine::judge::{Batch, Conclusion, Judgement};
 pub use engine::playback::SetUpRefusal;
-use engine::playback::{Options, set_up_refusal};
+use engine::playback::{Options, no_files, set_up_refusal};
 pub use scenario::axis::Combination;
 use scenario::axis::{Axis, combinations};
 use scenario::parameters::bind;
@@ -54,8 +54,7 @@ pub fn vary(text: &str, axes: &[&str]) -> Result<Table, Problem> {
         variants.push((combination, text, scenario));
     }
     let cells = variants.into_iter().map(|(combination, text, scenario)| {
-        let no_files = &mut |_: &str| Err(String::new());
-        let verdict = match set_up_refusal(&scenario, &Options::default(), no_files) {
+        let verdict = match set_up_refusal(&scenario, &Options::default(), &mut no_files) {
             Some(refusal) => Err(refusal),
             None => Ok(crate::judge(&text)?),
         };

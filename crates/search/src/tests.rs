@@ -1,5 +1,5 @@
 use engine::ViolationFilter;
-use engine::playback::{Options, ScenarioOutcome, run};
+use engine::playback::{Options, ScenarioOutcome, no_files, run};
 use scenario::{Scenario, parse};
 
 use super::{
@@ -9,8 +9,12 @@ use super::{
 
 /// Runs a scenario that loads no files.
 pub(crate) fn run_text(text: &str) -> ScenarioOutcome {
-    let load = &mut |_: &str| Err(String::new());
-    run(&parse(text).expect(text), &Options::default(), load).expect(text)
+    run(
+        &parse(text).expect(text),
+        &Options::default(),
+        &mut no_files,
+    )
+    .expect(text)
 }
 
 fn try_shrink(

@@ -1,6 +1,6 @@
 //! Builds the scenario file that an HTML report offers for download. The file must reproduce its run without options or other files.
 
-use engine::playback::{Options, ScenarioOutcome, run};
+use engine::playback::{Options, ScenarioOutcome, no_files, run};
 use releases::Release;
 use scenario::action::{Declaration, ProcessAction};
 use scenario::old::with_version_line;
@@ -79,7 +79,7 @@ impl Download {
 /// Runs the scenario `text` without options or files. `None` if it cannot run, or if its result differs from `recorded`.
 fn reproduce(text: &str, recorded: &ScenarioOutcome) -> Option<(Scenario, ScenarioOutcome)> {
     let scenario = parse(text).ok()?;
-    let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new())).ok()?;
+    let outcome = run(&scenario, &Options::default(), &mut no_files).ok()?;
     let result = |outcome: &ScenarioOutcome| (outcome.hash, outcome.expectations_hold());
     (result(&outcome) == result(recorded)).then_some((scenario, outcome))
 }
@@ -190,7 +190,7 @@ mod tests {
             serde_json::from_str(&crate::handle_request(&request.to_string())).expect("it is JSON");
         let saved = response["saved"]["text"].as_str().expect("there is a file");
         let scenario = parse(saved).expect("it is a scenario");
-        let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
+        let outcome = run(&scenario, &Options::default(), &mut no_files);
         let outcome = outcome.expect("it runs");
         assert_eq!(response["hash"], format!("{:016x}", outcome.hash));
         assert_eq!(outcome.mismatches, []);

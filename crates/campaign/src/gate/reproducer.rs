@@ -3,8 +3,7 @@
 
 use engine::ViolationFilter;
 use engine::judge::{AcceptedBugs, Judgement};
-use engine::playback::Options;
-use engine::playback::{StopRule, run_until};
+use engine::playback::{Options, StopRule, no_files, run_until};
 use invariants::{Skip, signature};
 use node::ExitReason;
 use releases::Release;
@@ -125,7 +124,7 @@ fn run_scenario(scenario: &Scenario) -> Option<Judgement> {
         scenario,
         &Options::default(),
         StopRule::InvalidCommand,
-        &mut |_| Err(String::new()),
+        &mut no_files,
     );
     Some(attempt.ok()?.judge())
 }

@@ -1,6 +1,6 @@
 //! Sends keys to the stepper, and checks the rendered screen.
 
-use engine::playback::{Options, run};
+use engine::playback::{Options, no_files, run};
 use expect_test::{expect, expect_file};
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
@@ -72,7 +72,7 @@ fn screen(stepper: &Stepper, width: u16, height: u16) -> String {
 /// Runs a scenario as `kraftsim run` does, and returns the hash of its events.
 fn hash(text: &str) -> u64 {
     let scenario = parse(text).unwrap();
-    let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
+    let outcome = run(&scenario, &Options::default(), &mut no_files);
     outcome.unwrap().hash
 }
 

@@ -24,6 +24,15 @@ use crate::run::{BugOverrides, ClusterSpec, Echo, Files, Run};
 /// Reads the path of a `load` command: a directory or a tar archive. The error is a description for the user.
 pub type LoadFiles<'a> = dyn FnMut(&str) -> Result<Files, String> + 'a;
 
+/// The loader for a scenario that loads no files.
+///
+/// # Errors
+///
+/// Always, without a description.
+pub fn no_files(_path: &str) -> Result<Files, String> {
+    Err(String::new())
+}
+
 /// Options that change a run. If the release, a bug or a rule is overridden, the output is not compared with the transcript.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Options {

@@ -56,7 +56,7 @@ mod write;
 
 pub use abridgement::MAX_DETAILED_EVENTS;
 pub use convert::{Refusals, convert_scenario};
-pub use executor::{LoadFiles, Options, States};
+pub use executor::{LoadFiles, Options, States, no_files};
 pub use external::ExternalRun;
 pub use history::History;
 pub use inspection::inspect;

@@ -133,14 +133,13 @@ impl Run {
 mod tests {
     use determinism::{Time, unless_stopped};
 
-    use crate::playback::{Options, run};
+    use crate::playback::{Options, no_files, run};
     use crate::run::{ClusterSpec, Run};
 
     fn scenario_completes() -> bool {
         let scenario =
             scenario::parse("controllers 1 2 3\nstart-time 0s\nformat all\nstart all\nrun 5s\n");
-        let mut load = |_: &str| Err(String::new());
-        run(&scenario.unwrap(), &Options::default(), &mut load).is_ok()
+        run(&scenario.unwrap(), &Options::default(), &mut no_files).is_ok()
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Tests that `History` reconstructs earlier states of a run. A stop is a point of the run whose state can be restored.
 //! The journal is the run's event log, and a stop's `entries` are the indexes of the events since the previous stop.
 
-use engine::playback::History;
+use engine::playback::{History, no_files};
 use records::NodeId;
 use scenario::condition::Fact;
 use scenario::parse;
@@ -32,7 +32,7 @@ run 2s
 
 fn history(text: &str) -> History {
     let scenario = parse(text).unwrap();
-    History::of(&scenario, &mut |_| Err(String::new())).unwrap()
+    History::of(&scenario, &mut no_files).unwrap()
 }
 
 /// `History` caches a state after each action. The no-op `heal`s add cached states without changing the run.

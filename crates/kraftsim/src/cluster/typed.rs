@@ -6,7 +6,7 @@ use std::time::Duration;
 use engine::judge::{Doubt, Judgement, Policy};
 use engine::observer::ResponseCode;
 use engine::operator::{Operator, Pacing, VoterChange};
-use engine::playback::{InputFiles, Options, StopRule, run_until};
+use engine::playback::{InputFiles, Options, StopRule, no_files, run_until};
 use invariants::Violation;
 use protocol::controller::Execution;
 use records::NodeId;
@@ -227,7 +227,7 @@ impl Cluster {
                     &scenario,
                     &options,
                     StopRule::Stuck(world.now()),
-                    &mut |_| Err(String::new()),
+                    &mut no_files,
                 )
                 .is_ok_and(|trial| trial.run.world().hash() == world.hash()))
         {

@@ -1,10 +1,10 @@
 //! `admin` waits, retries and gives up as Kafka's admin client does, and `stable` waits for what a request needs.
 
-use engine::playback::History;
+use engine::playback::{History, no_files};
 use kraftsim::{Cluster, EventData, QuorumKind, Release, ScenarioOutcome};
 use scenario::{check, parse};
 
-use crate::workdir::{STABLE_QUORUM, assert_contains, no_files};
+use crate::workdir::{STABLE_QUORUM, assert_contains};
 
 const STATIC: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nbrokers 11 12\nformat all\nstart all\nrun until stable\n";
 const DYNAMIC: &str = "version 5\nenvironment ideal\ncontrollers 1 2 3\nobservers 4\nformat 1 2 3 initial-controllers\n\

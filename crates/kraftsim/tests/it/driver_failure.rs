@@ -4,14 +4,12 @@ use std::sync::OnceLock;
 
 use determinism::Time;
 use disk::Disk;
-use engine::playback::{Options, run};
+use engine::playback::{Options, no_files, run};
 use engine::run::{ClusterSpec, Run};
 use kraftsim::Release;
 use kraftsim::judge::{Judgement, Policy};
 use node::external::{Driver, DriverError, FormatCommand, Handle, Output, Runner, StartCommand};
 use scenario::{Command, parse};
-
-use crate::workdir::no_files;
 
 #[derive(Default)]
 struct FailingDriver(OnceLock<DriverError>);

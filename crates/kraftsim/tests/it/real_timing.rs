@@ -2,10 +2,8 @@
 //! nodes if timing alone can explain it. The tests use simulated nodes, so they need no JVM.
 #![cfg(feature = "full-tests")]
 
-use engine::playback::{Mismatch, Options, run};
+use engine::playback::{Mismatch, Options, no_files, run};
 use scenario::{Scenario, parse};
-
-use crate::workdir::no_files;
 
 fn load_scenario(name: &str) -> Scenario {
     let text = crate::workdir::repo_file(&format!("simulations/{name}.scenario"));

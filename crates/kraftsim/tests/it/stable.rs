@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::tier::{by_tier, sample};
-use crate::workdir::no_files;
 use determinism::{Rng, Time};
-use engine::playback::Session;
+use engine::playback::{Session, no_files};
 use engine::run::Run;
 use kraftsim::Release;
 use scenario::action::{Action, NetworkAction, Nodes, ProcessAction};

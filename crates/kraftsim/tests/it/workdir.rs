@@ -5,7 +5,6 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use engine::playback::Files;
 use flate2::read::GzDecoder;
 use itertools::Itertools as _;
 use serde_json::Value;
@@ -67,11 +66,6 @@ pub(crate) fn has_row(rows: &Value, fields: &[(&str, &str)]) -> bool {
 /// Whether a JSON array, such as the `problems` of a verdict, has an entry of this kind.
 pub(crate) fn has_kind(entries: &Value, kind: &str) -> bool {
     strings_at(entries, "kind").contains(&kind)
-}
-
-/// The loader for a scenario that loads no files.
-pub(crate) fn no_files(_: &str) -> Result<Files, String> {
-    Err(String::new())
 }
 
 pub(crate) fn causes(diagnosis: &Value) -> Vec<&str> {
