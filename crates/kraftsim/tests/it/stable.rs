@@ -214,3 +214,12 @@ fn a_run_becomes_stable_after_its_faults_and_stays_so() {
         "only {count} runs had no violation"
     );
 }
+
+/// The first delayed heartbeat comes after the end of the session, and unfences the broker again.
+#[test]
+fn a_slow_link_is_stable_only_once_its_first_messages_have_arrived() {
+    let text = "version 5\nenvironment ideal\ncontrollers 1\nbrokers 11\nset broker.session.timeout.ms 3000\n\
+                set broker.heartbeat.interval.ms 1000\nformat all\nstart all\nrun until stable\nrun 900ms\n\
+                delay 11 to 1 by 5s\ndelay 1 to 11 by 5s\nrun until stable\nrun while unfenced 11 for 30s\n";
+    assert_eq!(kraftsim::play(text).unwrap().failures, []);
+}

@@ -242,7 +242,13 @@ impl<'a> WritableCluster<'a> {
         let (network, id, leader) = (self.run.world.network(), node.id(), self.leader.id());
         let is_impaired = |from, to| network.is_impaired(Direction { from, to });
         let timeout = millis(node.config().server().quorum.fetch_timeout_ms);
-        self.run.now() >= self.run.last_fault_at + timeout + ROUND_TRIP_MARGIN
+        // A link that is too slow for fetches still delivers the messages that are on their way, such as a heartbeat.
+        let in_flight = match self.round_trip(node) {
+            Some(_) => None,
+            None => self.run.world.fetch_round_trip(id, leader),
+        };
+        let notice = timeout + in_flight.unwrap_or(Time::ZERO) + ROUND_TRIP_MARGIN;
+        self.run.now() >= self.run.last_fault_at + notice
             || !(machine.is_paused()
                 || machine.disk().disk_state() != DiskState::Healthy
                 || is_impaired(id, leader)
