@@ -10,6 +10,7 @@ use invariants::{CheckSummary, ExitJustification, Skip};
 use records::NodeId;
 use scenario::Scenario;
 
+use crate::known_bugs::with_all_faults;
 use crate::shrink::trial;
 use crate::{InputFiles, ScenarioInputs};
 
@@ -44,9 +45,16 @@ fn a_trial_that_ends_early_continues_with_its_waiting_commands() {
 }
 
 #[test]
-fn a_rerun_keeps_a_fault_whose_time_has_passed() {
-    let run = run_of(&format!("{DYNAMIC}; at 4s crash 1; run 1ms"));
-    assert!(!run.is_up(NodeId(1)) && run.is_up(NodeId(2)));
+fn a_rerun_misses_only_the_faults_that_the_original_run_has_missed() {
+    let waiting = |wait| {
+        let faults = "at 4s crash 1; at 7s crash 2; run 3s";
+        parse_semicolon_separated(&format!("{DYNAMIC}; run {wait}; {faults}"))
+    };
+    let (original, options, files) = (waiting("1s"), Options::default(), InputFiles::new());
+    let inputs = ScenarioInputs::new(&original, &options, &files);
+    let stop = StopRule::Stuck(Time::MAX);
+    let rerun = with_all_faults(inputs, &waiting("3s"), options.clone(), stop).unwrap();
+    assert!(rerun.run.is_up(NodeId(1)) && !rerun.run.is_up(NodeId(2)));
 }
 
 /// Runs the commands, and returns the results other than violations: checked invariants, skipped checks and process exits.

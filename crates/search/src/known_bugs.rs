@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::playback::StopRule;
+use engine::playback::{Options, StopRule, Trial};
 use engine::run::BugOverrides;
 use invariants::known_failures::KNOWN_FAILURES;
 use invariants::{CheckSummary, Violation};
 use releases::Release;
-use scenario::Command;
 use scenario::action::Declaration;
 use scenario::verbs::time::Timing;
+use scenario::{Command, Scenario};
 
 use crate::failure::Failure;
 use crate::inputs::ScenarioInputs;
@@ -74,6 +74,27 @@ fn justified_exit<'a>(summary: &'a CheckSummary, violation: &Violation) -> Optio
     justified.find(|exit| (exit.node, exit.at) == (violation.node, violation.at))
 }
 
+/// Runs a variant of the `original` run. A wait that takes longer in it must not cost it the faults that follow, or a failure that needs
+/// them would seem to be fixed. So it misses only the times of `at` commands that the original has missed too.
+pub(crate) fn with_all_faults(
+    original: ScenarioInputs<'_>,
+    scenario: &Scenario,
+    mut options: Options,
+    stop: StopRule,
+) -> Option<Trial> {
+    let run = |scenario, options: &Options| trial(scenario, options, original.files, stop).ok();
+    let variant = run(scenario, &options)?;
+    if variant.missed_times().is_empty() {
+        return Some(variant);
+    }
+    let unchanged = run(original.scenario, &original.plain_options())?;
+    if variant.missed_times().is_subset(unchanged.missed_times()) {
+        return Some(variant);
+    }
+    options.may_miss = Some(unchanged.missed_times().clone());
+    run(scenario, &options)
+}
+
 fn rerun(
     inputs: ScenarioInputs<'_>,
     (without, schedule): (&[&str], Option<u64>),
@@ -85,8 +106,7 @@ fn rerun(
     fixed.extend(without.iter().map(|id| (*id).to_owned()));
     let rescheduled = schedule.map(|seed| inputs.scenario.with_schedule(seed));
     let scenario = rescheduled.as_ref().unwrap_or(inputs.scenario);
-    let stop = StopRule::Stuck(earliest_end);
-    let mut trial = trial(scenario, &options, inputs.files, stop).ok()?;
+    let mut trial = with_all_faults(inputs, scenario, options, StopRule::Stuck(earliest_end))?;
     let events = trial.run.world().events();
     trial.continue_until(earliest_end);
     let summary = trial.run.check_summary();

@@ -1,5 +1,8 @@
 //! Executes the statements of a scenario one after the other.
 
+use std::collections::BTreeSet;
+
+use determinism::Time;
 use disk::SharedFiles;
 use releases::{Release, Variation};
 use scenario::action::{
@@ -55,6 +58,8 @@ pub struct Options {
     pub echo: Echo,
     /// Input files that an earlier run has validated and decoded, which this run need not do again.
     pub shared_files: SharedFiles,
+    /// The only times for which a late `at` command has no effect; any other is executed at once. `None` stands for all times.
+    pub may_miss: Option<BTreeSet<Time>>,
 }
 
 /// Whether the outcome contains the files and the metadata of all nodes after each event.
@@ -106,6 +111,7 @@ impl<'l, 's> Executor<'l, 's> {
         run.spec.echo = options.echo;
         let mut agent = ScenarioAgent::default();
         agent.policy = Policy::of(scenario);
+        agent.may_miss.clone_from(&options.may_miss);
         agent.waits = options.is_timed.then(Vec::new);
         agent.recorder = (options.states != States::Ignored).then(Box::<Recorder>::default);
         // These commands print the journal, and their output must not depend on the report.

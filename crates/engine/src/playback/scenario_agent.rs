@@ -70,8 +70,9 @@ pub(super) struct ScenarioAgent {
     action_count: u64,
     /// Set for a trial (a run that stops at a violation): its stop condition and its maximum number of events.
     pub(super) trial: Option<(ViolationFilter, u64)>,
-    /// Whether an `at` command whose time has passed is executed at once, instead of having no effect.
-    pub(super) catches_up: bool,
+    /// The times of the `at` commands that came too late to have an effect.
+    pub(super) missed_times: BTreeSet<Time>,
+    pub(super) may_miss: Option<BTreeSet<Time>>,
     /// Saves states of the run for replay, if enabled.
     pub(super) saver: Option<Box<StateSaver<Self>>>,
     /// Records the changes of files and metadata for an HTML report, if enabled.

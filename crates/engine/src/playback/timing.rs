@@ -35,7 +35,9 @@ impl Executor<'_, '_> {
             }
             Timing::At(at, command) => {
                 let now = self.run.now();
-                if *at < now && !self.agent.catches_up {
+                let may_miss = self.agent.may_miss.as_ref();
+                if *at < now && may_miss.is_none_or(|times| times.contains(at)) {
+                    self.agent.missed_times.insert(*at);
                     let why = format!("this time has passed: it is already {now}");
                     self.agent.warn(&mut self.run, span, why);
                     self.agent.warn_if_unevaluated(command, span);

@@ -1,5 +1,7 @@
 //! [`run_until`] executes the statements of a scenario until a [`StopRule`] ends it.
 
+use std::collections::BTreeSet;
+
 use determinism::Time;
 use scenario::check::check;
 use scenario::verbs::time::Timing;
@@ -29,9 +31,6 @@ pub enum StopRule {
     /// At the first command that cannot be executed. That is no error, because a violation can be the reason.
     InvalidCommand,
     /// Like `InvalidCommand`, and also once a few waits that began after the given time have timed out.
-    ///
-    /// This is for reruns, in which a wait can take longer than it did. They must not lose the faults that follow it, so an `at` command
-    /// whose time has passed is executed at once.
     Stuck(Time),
 }
 
@@ -99,7 +98,6 @@ impl Executor<'_, '_> {
         if let StopRule::Violation(filter, max_events) = stop {
             self.agent.trial = Some((filter, max_events));
         }
-        self.agent.catches_up = matches!(stop, StopRule::Stuck(_));
         let (mut began, mut output) = (Vec::new(), StatementOutput::default());
         let mut early_timeouts = 0;
         for (number, statement) in scenario.statements().enumerate() {
@@ -163,6 +161,11 @@ impl Trial {
             self.is_complete = self.run.advance(end, &mut self.agent, |_| false).is_ok();
             self.run.check_state();
         }
+    }
+
+    /// The times of the `at` commands that came too late to have an effect.
+    pub fn missed_times(&self) -> &BTreeSet<Time> {
+        &self.agent.missed_times
     }
 
     /// Judges the executed part of the scenario. Each call compares the state of every process once more.
