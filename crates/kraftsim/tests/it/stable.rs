@@ -10,7 +10,7 @@ use kraftsim::Release;
 use scenario::action::{Action, NetworkAction, Nodes, ProcessAction};
 use scenario::condition::{Condition, Fact};
 use scenario::verbs::time::Timing;
-use scenario::{Command, Problem};
+use scenario::{Command, Problem, Scenario};
 use search::explore::{BugOverrides, Exploration, Profile, SeedOutcome};
 use world::Machine;
 
@@ -50,10 +50,10 @@ fn runs() -> impl Iterator<Item = (String, SeedOutcome)> {
 /// Repeats a run up to `end`, without its checks. Faults that have begun stay, and the others are cancelled.
 fn run_until(script: &[Command], end: Time) -> Result<Run, Problem> {
     let is_declaration = |command: &&Command| matches!(command, Command::Declaration(_));
-    let header: Vec<_> = script.iter().take_while(is_declaration).collect();
-    let text: Vec<_> = header.iter().map(ToString::to_string).collect();
+    let header: Vec<_> = script.iter().take_while(is_declaration).cloned().collect();
+    let text = Scenario::from_commands("", &header).to_string();
     let mut load = no_files;
-    let mut session = Session::begin(&(text.join("\n") + "\n"), &mut load)?;
+    let mut session = Session::begin(&text, &mut load)?;
     let never = Condition::all([Fact::Writable, Fact::Down(Nodes::all())]);
     for command in &script[header.len()..] {
         let left = end.since(session.run().now().min(end));
@@ -221,5 +221,12 @@ fn a_slow_link_is_stable_only_once_its_first_messages_have_arrived() {
     let text = "version 5\nenvironment ideal\ncontrollers 1\nbrokers 11\nset broker.session.timeout.ms 3000\n\
                 set broker.heartbeat.interval.ms 1000\nformat all\nstart all\nrun until stable\nrun 900ms\n\
                 delay 11 to 1 by 5s\ndelay 1 to 11 by 5s\nrun until stable\nrun while unfenced 11 for 30s\n";
+    assert_eq!(kraftsim::play(text).unwrap().failures, []);
+}
+
+#[test]
+fn a_heartbeat_that_waits_for_a_slow_commit_leaves_the_cluster_stable() {
+    let text = "version 5\nenvironment lan sync 100ms..150ms\ncontrollers 1 2 3\nbrokers 11\nformat all\nstart all\nrun until stable\n\
+                run while stable for 30s\n";
     assert_eq!(kraftsim::play(text).unwrap().failures, []);
 }

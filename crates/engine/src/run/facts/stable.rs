@@ -362,7 +362,14 @@ impl<'a> WritableCluster<'a> {
         let round_trip = world.fetch_round_trip(broker.id(), self.leader.id());
         let period = broker.heartbeat_interval() + round_trip.unwrap_or(Time::ZERO);
         let is_recent = |(controller, at): (NodeId, Time)| {
-            controller == self.leader.id() && self.run.now() <= at + period + ROUND_TRIP_MARGIN
+            // A response waits for the pending commit. Only after a fault can a late heartbeat be a lost one.
+            let delay = if at > self.run.last_fault_at {
+                period
+            } else {
+                Time::ZERO
+            };
+            let limit = at + period + delay + ROUND_TRIP_MARGIN;
+            controller == self.leader.id() && self.run.now() <= limit
         };
         let has_session = broker.last_heartbeat().is_some_and(is_recent);
         require(has_session, Pending::Heartbeat)?;
