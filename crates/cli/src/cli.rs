@@ -179,9 +179,7 @@ mod tests {
         crate::command_line::testing::output(&args);
         let file = std::fs::read(folder.path().join("DUR-2-vote-not-stored/failure.json"));
         let failure: serde_json::Value = serde_json::from_slice(&file.unwrap()).unwrap();
-        assert!(
-            failure["commands"].as_u64() < failure["commands_before"].as_u64(),
-            "{failure}"
-        );
+        let count = |key: &str| failure[key].as_u64().unwrap();
+        assert!(count("commands") < count("commands_before"), "{failure}");
     }
 }

@@ -1,4 +1,4 @@
-//! Parses, prints and classifies a scenario [`Command`].
+//! Parses and classifies a scenario [`Command`].
 
 use determinism::Time;
 use releases::Release;

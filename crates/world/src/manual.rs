@@ -69,7 +69,7 @@ impl World {
         Some(result)
     }
 
-    /// Takes the pending messages, in order. They are no longer among the [enabled](Self::enabled) events.
+    /// Takes the pending messages, in order.
     pub fn take_pending(&mut self) -> Vec<PendingMessage> {
         match &mut self.scheduler {
             Scheduler::Manual(pending) => std::mem::take(pending),

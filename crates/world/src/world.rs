@@ -28,7 +28,7 @@ use crate::{Environment, Network, SimDisk};
 ///
 /// There are four groups of methods: *setup* ([`Self::add`], [`Self::disk_mut`], …), *process control* ([`Self::start`],
 /// [`Self::crash`], [`Self::pause`], …), *running* ([`Self::step`], [`Self::advance_to`]; under manual scheduling,
-/// [`Self::enabled`] and [`Self::apply`]) and *inspection* ([`Self::machine`], [`Self::hash`], …).
+/// [`Self::run_thread`], [`Self::take_pending`] and [`Self::deliver`]) and *inspection* ([`Self::machine`], [`Self::hash`], …).
 #[derive(Clone, Debug)]
 pub struct World {
     pub(super) now: Time,

@@ -23,9 +23,8 @@ fn facts(command: &Command) -> impl Iterator<Item = &Fact> {
 
 /// The warnings about a whole scenario whose run has checked less than it seems to.
 pub(super) fn coverage_warnings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
-    // The summary names these requests anyway. A `strict` line asks for a warning too, which `--deny-warnings` turns into a failure.
-
     let mut warnings = Vec::new();
+    // The summary names these requests anyway. A `strict` line asks for a warning too, which `--deny-warnings` turns into a failure.
     if scenario
         .declarations()
         .any(|line| *line == Declaration::Strict)

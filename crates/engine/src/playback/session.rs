@@ -182,7 +182,7 @@ impl<'l, 's> Session<'l, 's> {
         self.executor.run.world()
     }
 
-    /// The internals of a node, if it is running and modelled. For a node on Kafka's jars, use [`Machine::process`].
+    /// The internals of a node, if it is running and modelled. For a node on Kafka's jars, use [`world::Machine::process`].
     pub fn node(&self, id: NodeId) -> Option<&Node> {
         self.executor.run.process(id)?.model()
     }

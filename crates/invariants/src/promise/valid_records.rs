@@ -108,7 +108,12 @@ fn check_record(coverage: &mut Coverage, change: &Change<'_>) -> Result<(), Brea
             partition.leader != NO_LEADER && partition.isr.contains(&partition.leader)
         }
         MetadataRecord::AccessControlEntry(acl) => {
-            let (codes, _) = crate::metadata::acl(acl);
+            let codes = [
+                acl.resource_type,
+                acl.pattern_type,
+                acl.operation,
+                acl.permission_type,
+            ];
             acl.principal.contains(':')
                 && acl.pattern_type != MATCH_PATTERN
                 && !codes.iter().any(|code| FILTER_CODES.contains(code))

@@ -28,10 +28,13 @@ fn recordings() -> impl Iterator<Item = (String, Value)> {
         env!("CARGO_MANIFEST_DIR"),
         "/../../tests/kafka-recordings/restarts"
     );
-    std::fs::read_dir(folder).unwrap().filter_map(|entry| {
-        let path = entry.unwrap().path().join("result.json");
-        let text = std::fs::read_to_string(&path).ok()?;
-        Some((path.display().to_string(), text.parse().unwrap()))
+    let entries = std::fs::read_dir(folder).unwrap();
+    let paths = entries.map(|entry| entry.unwrap().path().join("result.json"));
+    let mut paths: Vec<_> = paths.filter(|path| path.exists()).collect();
+    paths.sort();
+    paths.into_iter().map(|path| {
+        let text = std::fs::read_to_string(&path).unwrap();
+        (path.display().to_string(), text.parse().unwrap())
     })
 }
 

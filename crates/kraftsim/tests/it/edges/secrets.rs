@@ -275,7 +275,8 @@ fn mistyped_lines_are_redacted() {
         // The other commands do not read Compose files.
         .filter(|command| file != "a.yml" || command.starts_with(rehearse))
         {
-            status_without_marker(&dir, &format!("{command} {file}"));
+            let (_, text) = dir.output(&format!("{command} {file}"));
+            assert_eq!(find_marker(text.as_bytes(), 3), None, "{command}: {line}");
         }
     }
 }
