@@ -4,7 +4,7 @@ use determinism::Time;
 use scenario::action::Nodes;
 use scenario::limits::MAX_TIME;
 use scenario::verbs::time::{ELECTION_TIMEOUT, ElseInvariant, Timing};
-use scenario::{Condition, Problem, Span, duration};
+use scenario::{Command, Condition, Problem, Span, duration};
 
 use super::executor::Executor;
 use super::scenario_agent::Trigger;
@@ -33,18 +33,7 @@ impl Executor<'_, '_> {
                     .run_while(condition, *length, id, &mut self.agent)?;
                 self.finish_wait(result, condition, invariant, span);
             }
-            Timing::At(at, command) => {
-                let now = self.run.now();
-                let may_miss = self.agent.may_miss.as_ref();
-                if *at < now && may_miss.is_none_or(|times| times.contains(at)) {
-                    self.agent.missed_times.insert(*at);
-                    let why = format!("this time has passed: it is already {now}");
-                    self.agent.warn(&mut self.run, span, why);
-                    self.agent.warn_if_unevaluated(command, span);
-                } else {
-                    self.agent.defer(Trigger::At(now.max(*at)), command, span);
-                }
-            }
+            Timing::At(at, command) => self.schedule(*at, command, span),
             Timing::After(step, command) => {
                 self.agent
                     .defer(Trigger::After((*step).into()), command, span);
@@ -91,6 +80,19 @@ impl Executor<'_, '_> {
             Timing::Write { path, until } => self.write(path, *until, span)?,
         }
         Ok(())
+    }
+
+    fn schedule(&mut self, at: Time, command: &Command, span: &Span) {
+        let now = self.run.now();
+        let may_miss = self.agent.may_miss.as_ref();
+        if at < now && may_miss.is_none_or(|times| times.contains(&at)) {
+            self.agent.missed_times.insert(at);
+            let why = format!("this time has passed: it is already {now}");
+            self.agent.warn(&mut self.run, span, why);
+            self.agent.warn_if_unevaluated(command, span);
+        } else {
+            self.agent.defer(Trigger::At(now.max(at)), command, span);
+        }
     }
 
     /// A limit that the user has not written counts from the end of the starts.
