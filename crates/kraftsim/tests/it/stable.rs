@@ -133,18 +133,29 @@ fn changes_after(mut run: Run, condition: Fact) -> Option<Vec<&'static str>> {
     Some(names.copied().collect())
 }
 
-/// Whether a fault waits for a message that has yet to be sent.
+/// Whether a fault waits for a message that has yet to be sent. Packet loss does, and can cause an election at any time.
 fn has_future_fault(script: &[Command], end: Time) -> bool {
-    let mut has_rule = false;
+    let (mut has_rule, mut lossy_links) = (false, Vec::new());
     for command in script {
         match (command, command.deferred().unwrap_or(command)) {
             (Command::Timing(Timing::At(at, _)), _) if *at >= end => {}
-            (_, Command::Action(Action::Network(NetworkAction::Single { .. }))) => has_rule = true,
-            (_, Command::Action(Action::Network(NetworkAction::Heal))) => has_rule = false,
+            (_, Command::Action(Action::Network(action))) => match action {
+                NetworkAction::Single { .. } => has_rule = true,
+                NetworkAction::Loss {
+                    parts_per_million,
+                    link,
+                    ..
+                } => {
+                    lossy_links.retain(|other| *other != link);
+                    lossy_links.extend((*parts_per_million > 0).then_some(link));
+                }
+                NetworkAction::Heal => (has_rule, lossy_links) = (false, Vec::new()),
+                _ => {}
+            },
             _ => {}
         }
     }
-    has_rule
+    has_rule || !lossy_links.is_empty()
 }
 
 #[test]

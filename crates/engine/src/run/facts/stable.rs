@@ -362,8 +362,8 @@ impl<'a> WritableCluster<'a> {
         let round_trip = world.fetch_round_trip(broker.id(), self.leader.id());
         let period = broker.heartbeat_interval() + round_trip.unwrap_or(Time::ZERO);
         let is_recent = |(controller, at): (NodeId, Time)| {
-            // A response waits for the pending commit. Only after a fault can a late heartbeat be a lost one.
-            let delay = if at > self.run.last_fault_at {
+            // A response waits for the pending commit. A late heartbeat can be a lost one only if it was due before a fault.
+            let delay = if at + broker.heartbeat_interval() > self.run.last_fault_at {
                 period
             } else {
                 Time::ZERO
