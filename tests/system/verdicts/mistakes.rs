@@ -157,6 +157,8 @@ fn rehearse_start_after(
             .iter()
             .position(|id| id.parse().ok() == command["node"].as_i64())
         {
+            // A procedure starts a node again if its first start exits. That changes no other node's log.
+            Some(index) if configs.contains(&env.configs[index]) => {}
             Some(index) => {
                 configs.push(env.configs[index].clone());
                 order.push(get_property(&env.configs[index], "node.id").unwrap());
