@@ -179,6 +179,15 @@ fn a_power_loss_during_a_sync_loses_only_the_write_of_a_sole_voter() {
 }
 
 #[test]
+fn a_power_loss_at_the_sync_of_a_sole_voter_hits_the_same_bug() {
+    let lines = "run 40s\nlose-unsynced 1 at sync of *.log\ntry admin create-topic t\nrun 2s\nstart 1\nrun 10s";
+    let run = |more| run(&format!("environment ideal\n{ONE_BROKER}\n{more}"), lines);
+    run("").assert_out(1, "--accept COMMIT-BEFORE-SYNC");
+    run("accept COMMIT-BEFORE-SYNC").assert_code(0);
+    run("without COMMIT-BEFORE-SYNC").assert_code(0);
+}
+
+#[test]
 fn a_restart_of_all_nodes_kills_no_broker() {
     let lines = "admin create-topic orders partitions 6 replication-factor 3\nrun until stable\nrestart all\nrun until stable";
     let text = stable(&format!("release 3.9.2\n{QUORUM}\nbrokers 11 12 13"), lines);

@@ -242,10 +242,10 @@ fn a_search_goes_on_past_an_accepted_bug() {
             .0,
             1
         );
-        // A sole voter that loses power loses committed records, which the accepted bug does not explain.
+        // A sole voter that loses power loses committed records, for a bug that is not accepted.
         let options = format!("--accept {BUG} --crashes 0 --power-losses 1 {options}");
         let (status, report) = exhaust(&text, &options);
-        assert_eq!((status, &report["verdict"]), (1, &json!("failed")));
+        assert_eq!((status, &report["verdict"]), (1, &json!("known-bug")));
         assert_eq!(report["counterexample"]["violation"]["id"], id, "{report}");
     }
 }

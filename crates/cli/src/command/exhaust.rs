@@ -164,7 +164,6 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     };
     let mut reproducer = Reproducer {
         source: &source,
-        scenario: &scenario,
         options: &options,
         flags,
         expect_line: None,

@@ -223,16 +223,19 @@ impl MachineObserver<'_> {
         let left = left.map_or((0, None), |left| (left.leader_epoch, left.voted_id));
         let election = (file != state.quorum_state_bytes).then_some(left);
         self.check(invariants::Observed::SyncInterrupted { election });
-        let mut last = self.machine.last_process().into_iter();
-        if last.any(|node| node.role() == raft::Role::Leader && node.voters().len() == 1) {
-            self.begin_precondition(Precondition::InterruptedSoleVoter);
-        }
     }
 
     /// Reports what a power loss has left of the log, before the observer reads the shorter log.
     pub(super) fn on_power_loss(&mut self, state: &MachineState) {
         if self.machine.has_undone_syncs {
             self.on_interrupted_sync(state);
+        }
+        let is_interrupted = self.machine.has_undone_syncs
+            || self.machine.down_reason() == Some(&DownReason::Ended(Termination::CrashedAtDisk));
+        let is_sole_leader =
+            |node: NodeView<'_>| node.role() == Role::Leader && node.voters().len() == 1;
+        if is_interrupted && self.machine.last_process().is_some_and(is_sole_leader) {
+            self.begin_precondition(Precondition::InterruptedSoleVoter);
         }
         if self.machine.started_with_unsynced_log {
             self.begin_precondition(Precondition::LostUnsyncedTail);

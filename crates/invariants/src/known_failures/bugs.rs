@@ -73,7 +73,9 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
         .signature("LIVE-1/feature-change-pending/kraft.version/1"),
     // A rerun alone cannot confirm this bug, because its fix adds a sync at startup and so changes every run.
     bug(Bug::UNSYNCED_TAIL).groups(&[LOST_RECORDS, DIVERGED_METADATA]).symptoms(&[NoMajority]).needs(&[LostUnsyncedTail]),
-    bug(Bug::COMMIT_BEFORE_SYNC).groups(&[LOST_RECORDS, DIVERGED_METADATA]).needs(&[InterruptedSoleVoter]),
+    // A broker that has fetched the lost records exits when it must truncate them.
+    bug(Bug::COMMIT_BEFORE_SYNC).groups(&[LOST_RECORDS, DIVERGED_METADATA]).exits(&[Exit::Raft]).needs(&[InterruptedSoleVoter])
+        .symptoms(&[HighWatermarkBeyondLog, TransactionVisible, BrokerAhead, ConfirmedWithoutEffect]),
     bug(Bug::KAFKA_12619).groups(&[LOST_RECORDS, DIVERGED_METADATA]).symptoms(&[HighWatermarkDecreased, EarlierEpochCommitted]),
     // A node registers only with a leader that is among its voters. A majority of the wrong voters can elect a leader that lacks
     // committed records, and its followers exit when they must truncate them.

@@ -43,9 +43,14 @@ impl Leader {
                     .uncommitted
                     .insert(completed.batch.next_offset(), i64::MAX, completed);
             }
+            let syncs = !mutant!(shared.rules, LeaderDoesNotSync);
+            let has_fix = shared.rules.safeguards.sole_voter_syncs_first.is_present();
+            if syncs && has_fix && shared.voters().len() == 1 {
+                shared.log.flush(cx.disk)?;
+            }
             // As in Kafka, the leader updates its own end offset and completes waiting fetches before it flushes.
             self.update_end_offset(shared, cx)?;
-            if !mutant!(shared.rules, LeaderDoesNotSync) {
+            if syncs {
                 shared.log.flush(cx.disk)?;
             }
             if shared.rules.raft.batch_drain == BatchDrain::AfterLinger {

@@ -2,9 +2,9 @@
 
 use engine::describe::{counted, nodes};
 use itertools::Itertools as _;
-use scenario::action::{Declaration, MachineAction, MessageFault, NetworkAction, ProcessAction};
+use scenario::action::{MachineAction, MessageFault, NetworkAction, ProcessAction};
 use scenario::verbs::time::Timing;
-use scenario::{Action, Command, Scenario};
+use scenario::{Action, Command};
 use search::exhaust::{Bounds, ExhaustiveSearch};
 use viewer::summary::{Block, Summary};
 
@@ -36,9 +36,6 @@ pub(super) fn answer(
         summary.blocks.splice(0..0, coverage(search, limit));
     }
     summary
-        .blocks
-        .splice(0..0, fault_model_warning(search, reproducer.scenario));
-    summary
         .with(crate::command::observe::section(&search.observed, "path"))
         .with_all(written.map(|command| Block::command("written", command)))
         .with_all(excuses(search, &reproducer.source.text))
@@ -64,30 +61,6 @@ fn findings(search: &SearchSummary, reproducer: &Reproducer<'_>) -> Findings {
         });
     }
     findings
-}
-
-/// A sole voter advances its high watermark before it syncs, so its counterexample need not be a bug.
-fn fault_model_warning(search: &SearchSummary, scenario: &Scenario) -> Option<Block> {
-    let has_sole_voter = scenario.statements().any(|statement| {
-        matches!(&statement.command.value, Command::Declaration(Declaration::Controllers(ids)) if ids.len() == 1)
-    });
-    let example = search.results.counterexample.as_ref();
-    // An exit is no loss of a committed record.
-    let has_power_loss = example
-        .filter(|example| example.violation.breach.exit_reason().is_none())?
-        .path
-        .deviations
-        .iter()
-        .any(|fault| {
-            matches!(
-                fault.deferred(),
-                Some(Command::Action(Action::Process(
-                    ProcessAction::LoseUnsynced(..)
-                )))
-            )
-        });
-    let text = "a sole voter commits before it syncs, by design, so a loss after a power loss is no bug. Search with three voters.";
-    (has_sole_voter && has_power_loss).then(|| Block::warning(text))
 }
 
 fn describe_fault(command: &Command) -> String {

@@ -5,7 +5,7 @@ use std::path::Path;
 use engine::describe::shell;
 use engine::playback::Options;
 use files::scenarios::{self, ScenarioText};
-use scenario::{Command, Scenario};
+use scenario::Command;
 use search::InputFiles;
 use search::exhaust::{Counterexample, PathExample, SearchResult};
 use terminal::Diagnosis;
@@ -32,7 +32,6 @@ fn by_line(insertions: &[Insertion]) -> Vec<(Option<usize>, &[Command])> {
 
 pub(super) struct Reproducer<'a> {
     pub(super) source: &'a ScenarioText,
-    pub(super) scenario: &'a Scenario,
     pub(super) options: &'a Options,
     /// The flags of printed commands, besides those for the options.
     pub(super) flags: String,
