@@ -44,6 +44,8 @@ fn is_damaged_on_purpose(case: &str) -> bool {
         "-no-header-",
         "-no-footer-",
         "-data-only-",
+        "-header-only-",
+        "x-name-copy-",
         "-bad-",
         "-version-9-",
         "-odd-name-",
@@ -156,6 +158,28 @@ fn secrets_are_shown_only_with_show_secrets() {
             .and_then(|rest| rest.split('"').nth(2));
         let key = key.expect("a credential has a stored key");
         assert!(key.len() > 20 && !redacted_output.contains(key), "{key}");
+    }
+}
+
+#[test]
+fn an_emptied_file_is_damaged_even_if_both_sides_of_a_diff_have_it() {
+    let folder = tempfile::tempdir().unwrap();
+    for name in [
+        "00000000000000000057-0000000001.checkpoint",
+        "bootstrap.checkpoint",
+        "meta.properties",
+    ] {
+        let path = folder.path().join(name);
+        fs::write(&path, "").unwrap();
+        assert_ne!(
+            json_report(&path)["files"][0]["damage"],
+            json!([]),
+            "{name}"
+        );
+        let path = path.to_str().unwrap();
+        let (exit, out, _) = inspect(&[path, "--diff", path]);
+        assert_eq!(exit, Exit::Failed, "{name}");
+        assert_contains(&out, "damaged: 1 of 1 file, on both sides");
     }
 }
 

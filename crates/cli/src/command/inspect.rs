@@ -50,7 +50,7 @@ pub fn run(args: &InspectArgs, console: &mut Console) -> Result<Exit, CommandErr
             OutputFormat::Text => console.print(&comparison.summary(), Detail::Brief)?,
         }
         unreadable_count += other.not_read.len();
-        comparison.difference_count()
+        comparison.difference_count() + comparison.damaged().len()
     } else {
         let verbosity = if args.brief {
             Verbosity::Brief

@@ -171,6 +171,7 @@ fn checkpoint(report: &mut FileReport, content: &Bytes, batches: &[PositionedBat
             )
     });
     if !has_footer && !is_partial {
+        report.add_early_end("a footer");
         report.note("it has no footer, which no server requires");
     }
 }
@@ -200,6 +201,7 @@ fn legacy(report: &mut FileReport, content: &Bytes, batches: &[PositionedBatch])
             let is_version = |record: &VersionedRecord| matches!(&record.record, MetadataRecord::FeatureLevel(feature) if feature.name == "metadata.version");
             if !file.records().any(is_version) {
                 let note = "it contains no metadata.version, so a server that reads it exits";
+                report.add_early_end("a record of metadata.version");
                 report.note(note);
             }
         }

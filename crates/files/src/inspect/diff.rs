@@ -1,6 +1,6 @@
 //! Compares two inspected directories, archives or files, for `inspect --diff`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::counted;
 use serde::Serialize;
@@ -241,6 +241,13 @@ impl<'a> Comparison<'a> {
         differing.count()
     }
 
+    /// The paths of the files that are damaged on either side.
+    pub fn damaged(&self) -> BTreeSet<&str> {
+        let files = self.sides.into_iter().flat_map(|side| &side.files);
+        let damaged = files.filter(|file| !file.damage.is_empty());
+        damaged.map(|file| file.path.as_str()).collect()
+    }
+
     fn is_complete(&self) -> bool {
         self.sides.into_iter().all(InspectReport::is_complete)
     }
@@ -253,18 +260,26 @@ impl<'a> Comparison<'a> {
             "whole": self.is_complete(),
             "not_read": { "left": skipped_entries_json(left), "right": skipped_entries_json(right) },
             "files": self.files,
+            "damaged": self.damaged(),
         })
     }
 
     pub fn summary(&self) -> Summary {
         let total = counted(self.files.len() as u64, "file");
+        let damaged: Vec<String> = self.damaged().into_iter().map(whole).collect();
         let mut summary = match self.difference_count() {
             _ if !self.is_complete() => incomplete("equal or missing files", self.sides),
+            0 if !damaged.is_empty() => Summary::new(
+                Tone::Bad,
+                "damaged",
+                format!("{} of {total}, on both sides", damaged.len()),
+            ),
             0 => Summary::new(Tone::Good, "passed", format!("no difference in {total}")),
             count => Summary::new(Tone::Bad, "different", format!("{count} of {total}")),
         };
         summary.push(Block::command("first (-)", &self.sides[0].path));
         summary.push(Block::command("second (+)", &self.sides[1].path));
+        summary.extend((!damaged.is_empty()).then(|| Block::step("damaged", damaged.join(", "))));
         for (status, label) in LABELS {
             let files = self.files.iter().filter(|file| file.status == status);
             let paths: Vec<String> = files.map(|file| whole(&file.path)).collect();

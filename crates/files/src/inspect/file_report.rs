@@ -75,6 +75,15 @@ impl FileReport {
             notes: Vec::from_iter((file.grew_by > 0).then_some(growth)),
         }
     }
+
+    /// Reports a file that is readable, and lacks something that Kafka always writes. Other damage already explains that.
+    pub(super) fn add_early_end(&mut self, expected: &str) {
+        if self.damage.is_empty() {
+            let damage = Corrupt::torn(&self.path, self.size, expected, "the end of the file");
+            self.damage.push(damage);
+        }
+    }
+
     pub(super) fn add_invalid_field(&mut self, position: u64, expected: String, found: String) {
         let damage = Corrupt::invalid(&self.path, position, expected, found);
         self.damage.push(damage);

@@ -44,7 +44,13 @@ fn parse_content(report: &mut FileReport, content: &Bytes) {
         FileKind::Text => decode_text(&path, content),
     };
     match result {
-        Ok(content) => report.content = content,
+        Ok(content) => {
+            if matches!(&content, Content::MetaProperties(meta) if meta.cluster_id.is_none() && meta.node_id.is_none())
+            {
+                report.add_early_end("a cluster id and a node id");
+            }
+            report.content = content;
+        }
         Err(damage) => {
             report.damage.push(damage);
             report.note("a server does not start with this file");
