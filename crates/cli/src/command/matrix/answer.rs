@@ -80,7 +80,8 @@ fn loss_steps(matrix: &Matrix, lossy: &[&MatrixCell]) -> Vec<Block> {
     let is_of_states_only = lossy
         .iter()
         .all(|cell| cell.scenario.disk.formatter().is_none());
-    let scope = "Only with files from elsewhere, such as the `format` of 4.4. No disk that these releases format loses records.";
+    let scope =
+        "Only with files from another release. No disk that these releases format loses records.";
     let scope = is_of_states_only.then(|| Block::step("when", scope));
     let end = [Block::step("to do", advice), Block::step("harm", harm)];
     steps.chain(scope).chain(end).collect()
