@@ -199,6 +199,15 @@ fn all_entry_points_agree_on_generated_scenarios() {
     assert!(tier::IS_DEFAULT || causes.len() >= 2, "{causes:?}");
 }
 
+/// Whether known bugs cause all failures, apart from exits that Kafka intends, such as that of a broker whose controller has exited.
+fn fails_for_known_bugs(judgement: &Judgement) -> bool {
+    let failures = judgement.failures();
+    let (unknown, known): (Vec<_>, Vec<_>) =
+        failures.partition(|entry| judgement.causes_of(entry).is_empty());
+    let mut others = unknown.iter().map(|entry| &entry.violation.breach);
+    !known.is_empty() && others.all(|breach| breach.exit_justification().is_some())
+}
+
 #[test]
 fn each_sweep_run_has_the_same_verdict_as_its_exported_scenario() {
     let (mut recovery_count, mut outage_count) = (0, 0);
@@ -251,7 +260,7 @@ fn each_sweep_run_has_the_same_verdict_as_its_exported_scenario() {
                     );
                 } else {
                     assert!(
-                        !sweep_judgement.causes().is_empty() || has_failed("expect working"),
+                        fails_for_known_bugs(&sweep_judgement) || has_failed("expect working"),
                         "{text}{sweep_judgement}"
                     );
                 }
