@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use engine::judge::Status;
 use engine::run::BugOverrides;
 use kraftsim::Release;
 use kraftsim::judge::{AcceptedBugs, Judgement, RunResult};
@@ -88,7 +89,8 @@ fn compare_commands(text: &str, accept: &str) -> Judgement {
             "shrink {context}"
         );
     } else if judgement.passed() {
-        assert_eq!(status, 1, "shrink {context}");
+        let expects_nothing = judgement.with_status(Status::Expected).next().is_none();
+        assert_eq!(status, u8::from(expects_nothing), "shrink {context}");
     }
     judgement
 }
