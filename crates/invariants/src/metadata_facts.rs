@@ -42,6 +42,10 @@ pub(crate) fn is_unmarked_cancellation(old: &PartitionRecord, new: &PartitionRec
     };
     is_reassigning(old)
         && !is_reassigning(new)
+        && old
+            .replicas
+            .iter()
+            .all(|id| new.replicas.contains(id) || is_dropped(id))
         && old.isr.iter().all(is_dropped)
         && matches!(&new.isr[..], [id] if is_behind(id) && !old.adding_replicas.contains(id))
         && !is_marked_unclean(old, new)
