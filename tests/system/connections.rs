@@ -188,6 +188,16 @@ fn a_power_loss_at_the_sync_of_a_sole_voter_hits_the_same_bug() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
+fn the_first_flush_of_hundreds_of_segments_causes_no_storm_of_elections() {
+    let slow = "release 3.9.2\nenvironment lan sync 20ms..25ms";
+    let small = "set metadata.log.segment.ms 100\nset metadata.max.idle.interval.ms 200";
+    let lines = "run 50s\nrestart all\nrun 60s\nexpect elections at-least 6";
+    let text = stable(&format!("{slow}\n{QUORUM}\n{small}"), lines);
+    run_scenario(&text, &["--seed", "4"]).assert_code(0);
+}
+
+#[test]
 fn a_restart_of_all_nodes_kills_no_broker() {
     let lines = "admin create-topic orders partitions 6 replication-factor 3\nrun until stable\nrestart all\nrun until stable";
     let text = stable(&format!("release 3.9.2\n{QUORUM}\nbrokers 11 12 13"), lines);

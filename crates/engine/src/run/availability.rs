@@ -16,6 +16,8 @@ use super::{Run, fetch_hold_ms};
 const LONGEST_USUAL_LINK: Time = Time::from_millis(10);
 const LONGEST_USUAL_SYNC: Time = Time::from_millis(25);
 /// What a fetch can take beyond the time for which the leader holds it.
+/// The first flush after a start syncs every segment, which blocks a node for seconds if it has hundreds.
+const LONGEST_USUAL_FLUSH: Time = Time::from_secs(1);
 const FETCH_MARGIN_MS: i32 = 50;
 const SHORTEST_USUAL_ELECTION_MS: i32 = 50;
 
@@ -184,6 +186,7 @@ impl Run {
                 || machine.threads_paused_until() > now
                 || machine.clock_behind_until() > now
                 || machine.disk().disk_state() != DiskState::Healthy
+                || machine.is_busy(now + LONGEST_USUAL_FLUSH)
                 || !machine.wall_clock().is_drift_free()
         };
         let is_controller = |id: &NodeId| self.has_role(*id, config::ProcessRole::Controller);
