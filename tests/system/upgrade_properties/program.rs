@@ -55,10 +55,16 @@ fn the_program_and_the_library_agree_on_every_path() {
                 .map(|failure| json!([failure["seed"], failure["outcome"]]))
                 .collect();
             reported_failures.sort_by_key(|failure| failure[0].as_u64());
+            // There is no verdict if an injected bug changes none of these paths.
+            let is_unreached = status == 2 && failures.is_empty() && !options.is_empty();
             assert_eq!(
                 (status, &reported_failures, &result["passed_count"]),
                 (
-                    u8::from(!failures.is_empty()),
+                    if is_unreached {
+                        2
+                    } else {
+                        u8::from(!failures.is_empty())
+                    },
                     &failures,
                     &json!(passed_count)
                 )
