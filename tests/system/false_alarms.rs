@@ -67,12 +67,6 @@ fn an_added_disk_need_not_get_the_records_of_its_own_format() {
 }
 
 #[test]
-fn the_end_of_a_replaced_reassignment_is_no_cancellation() {
-    let outcome = replay("false-alarms/replaced-reassignment-ends");
-    assert_eq!(outcome.violations, []);
-}
-
-#[test]
 fn the_syncs_of_a_busy_leader_are_no_busy_loop() {
     let judgement = replay("false-alarms/busy-leader-syncs").judgement;
     assert_eq!(judgement.failures().count(), 0, "{judgement}");

@@ -154,3 +154,9 @@ fn a_refused_update_must_not_raise_kraft_version() {
     );
     run_text(&overlapping, &[]).assert_code(0);
 }
+
+#[test]
+fn the_end_of_a_replaced_reassignment_is_not_named_as_a_cancellation() {
+    let outcome = crate::stored::replay("false-alarms/replaced-reassignment-ends");
+    assert_eq!(outcome.violations, []);
+}
