@@ -15,9 +15,9 @@ use super::{Run, fetch_hold_ms};
 /// A link or a sync that can take longer than this is a fault, also if the environment declares it.
 const LONGEST_USUAL_LINK: Time = Time::from_millis(10);
 const LONGEST_USUAL_SYNC: Time = Time::from_millis(25);
-/// What a fetch can take beyond the time for which the leader holds it.
 /// The first flush after a start syncs every segment, which blocks a node for seconds if it has hundreds.
 const LONGEST_USUAL_FLUSH: Time = Time::from_secs(1);
+/// What a fetch can take beyond the time for which the leader holds it.
 const FETCH_MARGIN_MS: i32 = 50;
 const SHORTEST_USUAL_ELECTION_MS: i32 = 50;
 
