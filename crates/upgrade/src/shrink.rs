@@ -1,5 +1,6 @@
 //! Shrinks a failed path by steps, then by faults and nodes.
 
+use itertools::Itertools;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{EnvironmentKind, QuorumKind};
@@ -10,7 +11,7 @@ use crate::execution::Execution;
 use crate::expected::ExpectedState;
 use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::path::{Brokers, History, Setup, UpgradePath};
-use crate::step::{RollOrder, Step};
+use crate::step::{Mistake, RollOrder, Step};
 use crate::verdict::Verdict;
 use search::DEFAULT_EVENT_BUDGET;
 use search::Failure;
@@ -79,6 +80,17 @@ impl UpgradePath {
             (1..=count.saturating_sub(length))
                 .for_each(|first| add(&|path| drop(path.steps.drain(first..first + length))));
         }
+        // A roll in two parts becomes one. Neither part can go alone, if a step between them needs both releases.
+        let rolls = (self.steps.iter()).positions(|planned| planned.step.release().is_some());
+        for (first, second) in rolls.tuple_windows() {
+            if let Step::PartialRoll(..) | Step::RollNodes(..) = self.steps[first].step {
+                add(&|path| {
+                    path.steps.remove(second);
+                    let planned_steps = path.steps[first..second].iter_mut();
+                    planned_steps.for_each(|planned| planned.step = simplify_step(planned.step));
+                });
+            }
+        }
         // If the quorum starts as dynamic, the steps that migrate from a static quorum can be removed.
         if self.steps().contains(&Step::UseBootstrapServers) {
             add(&|path| {
@@ -129,6 +141,9 @@ fn simplify_step(step: Step) -> Step {
         | Step::Restart(release) => Step::Roll(release, RollOrder::LeaderLast),
         Step::RetireController(_) => Step::RetireController(NodeId(1)),
         Step::ReplaceController(_) => Step::ReplaceController(NodeId(1)),
+        Step::Mistake(Mistake::UpgradeWhileOldNodeIsDown(level)) => {
+            Step::Mistake(Mistake::Upgrade(level))
+        }
         _ => step,
     }
 }

@@ -25,6 +25,15 @@ fn generated_and_shrunk_paths_survive_their_text() {
 }
 
 #[test]
+fn shrinking_joins_the_parts_of_a_roll() {
+    let refusal = "refused admin upgrade-feature eligible.leader.replicas.version 1";
+    let in_parts =
+        format!("on 3.8.1; roll to 4.3.1; stop-after 1; {refusal}; old-node-down; roll to 4.3.1");
+    let joined = parse(&format!("on 3.8.1; roll to 4.3.1; {refusal}")).unwrap();
+    assert!(parse(&in_parts).unwrap().simpler().contains(&joined));
+}
+
+#[test]
 fn stored_spellings_are_read_and_printed_as_commands() {
     for (cluster, stored, printed) in [
         ("", "roll 4.4.0 leaderlast", "roll to 4.4.0"),
