@@ -10,7 +10,7 @@ use invariants::{CheckSummary, ExitJustification, Skip};
 use records::NodeId;
 use scenario::Scenario;
 
-use crate::known_bugs::with_all_faults;
+use crate::known_bugs::OriginalRun;
 use crate::shrink::trial;
 use crate::{InputFiles, ScenarioInputs};
 
@@ -52,8 +52,10 @@ fn a_rerun_misses_only_the_faults_that_the_original_run_has_missed() {
     };
     let (original, options, files) = (waiting("1s"), Options::default(), InputFiles::new());
     let inputs = ScenarioInputs::new(&original, &options, &files);
-    let stop = StopRule::Stuck(Time::MAX);
-    let rerun = with_all_faults(inputs, &waiting("3s"), options.clone(), stop).unwrap();
+    let original = OriginalRun::new(inputs, Time::MAX);
+    let rerun = original
+        .with_all_faults(&waiting("3s"), options.clone())
+        .unwrap();
     assert!(rerun.run.is_up(NodeId(1)) && !rerun.run.is_up(NodeId(2)));
 }
 

@@ -1,5 +1,6 @@
 //! Reruns a scenario with known bugs fixed, for the attribution of its failures.
 
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
 use determinism::Time;
@@ -31,7 +32,7 @@ pub(crate) fn causes_in_model(
     events: u64,
 ) -> Vec<Vec<&'static str>> {
     let last_failure = violations.iter().map(|violation| violation.at).max();
-    let earliest_end = last_failure.unwrap_or_default() + DELAY_BY_A_FIX;
+    let original = OriginalRun::new(inputs, last_failure.unwrap_or_default() + DELAY_BY_A_FIX);
     let (releases, bugs) = releases_and_changes(inputs);
     // Reruns ignore the justified exits, such as those after a disk fault, unless their causes are wanted.
     let find = |wanted: &[&Violation], justified: &[&Violation]| {
@@ -40,9 +41,7 @@ pub(crate) fn causes_in_model(
             summary,
             releases: &releases,
             bugs: &bugs,
-            rerun: &|without, schedule| {
-                rerun(inputs, (without, schedule), earliest_end, &justified)
-            },
+            rerun: &|without, schedule| original.rerun(without, schedule, &justified),
         };
         let mut causes = run.causes(wanted.iter().copied(), events);
         for (causes, violation) in causes.iter_mut().zip(wanted) {
@@ -74,51 +73,76 @@ fn justified_exit<'a>(summary: &'a CheckSummary, violation: &Violation) -> Optio
     justified.find(|exit| (exit.node, exit.at) == (violation.node, violation.at))
 }
 
-/// Runs a variant of the `original` run. A wait that takes longer in it must not cost it the faults that follow, or a failure that needs
-/// them would seem to be fixed. So it misses only the times of `at` commands that the original has missed too.
-pub(crate) fn with_all_faults(
-    original: ScenarioInputs<'_>,
-    scenario: &Scenario,
-    mut options: Options,
-    stop: StopRule,
-) -> Option<Trial> {
-    let run = |scenario, options: &Options| trial(scenario, options, original.files, stop).ok();
-    let variant = run(scenario, &options)?;
-    if variant.missed_times().is_empty() {
-        return Some(variant);
-    }
-    let unchanged = run(original.scenario, &original.plain_options())?;
-    if variant.missed_times().is_subset(unchanged.missed_times()) {
-        return Some(variant);
-    }
-    options.may_miss = Some(unchanged.missed_times().clone());
-    run(scenario, &options)
+/// A run of which attribution makes variants.
+pub(crate) struct OriginalRun<'a> {
+    inputs: ScenarioInputs<'a>,
+    earliest_end: Time,
+    /// The times of the `at` commands that it has missed. Finding them takes a run, which most variants do not need.
+    missed_times: OnceCell<Option<BTreeSet<Time>>>,
 }
 
-fn rerun(
-    inputs: ScenarioInputs<'_>,
-    (without, schedule): (&[&str], Option<u64>),
-    earliest_end: Time,
-    justified_exits: &[Failure],
-) -> Option<Rerun> {
-    let mut options = inputs.plain_options();
-    let fixed = &mut options.bug_overrides.without;
-    fixed.extend(without.iter().map(|id| (*id).to_owned()));
-    let rescheduled = schedule.map(|seed| inputs.scenario.with_schedule(seed));
-    let scenario = rescheduled.as_ref().unwrap_or(inputs.scenario);
-    let mut trial = with_all_faults(inputs, scenario, options, StopRule::Stuck(earliest_end))?;
-    let events = trial.run.world().events();
-    trial.continue_until(earliest_end);
-    let summary = trial.run.check_summary();
-    let exits = summary.process_exits.iter().filter(|exit| {
-        exit.justification.is_none() || justified_exits.contains(&Failure::of(&exit.violation))
-    });
-    let violations = (summary.violations().iter()).chain(exits.map(|exit| &exit.violation));
-    let evidence = Evidence {
-        stuck_at: (!trial.is_complete).then(|| trial.run.now()),
-        ..Evidence::of(violations, events)
-    };
-    Some(Rerun::new(evidence, &summary))
+impl<'a> OriginalRun<'a> {
+    pub(crate) fn new(inputs: ScenarioInputs<'a>, earliest_end: Time) -> Self {
+        OriginalRun {
+            inputs,
+            earliest_end,
+            missed_times: OnceCell::new(),
+        }
+    }
+
+    /// Runs a variant. A wait that takes longer in it must not cost it the faults that follow, or a failure that needs them would seem
+    /// to be fixed. So it misses only the times of `at` commands that the original has missed too.
+    pub(crate) fn with_all_faults(
+        &self,
+        scenario: &Scenario,
+        mut options: Options,
+    ) -> Option<Trial> {
+        let (inputs, stop) = (self.inputs, StopRule::Stuck(self.earliest_end));
+        let run = |scenario, options: &Options| trial(scenario, options, inputs.files, stop).ok();
+        let variant = run(scenario, &options)?;
+        if variant.missed_times().is_empty() {
+            return Some(variant);
+        }
+        let find_missed = || {
+            Some(
+                run(inputs.scenario, &inputs.plain_options())?
+                    .missed_times()
+                    .clone(),
+            )
+        };
+        let missed = self.missed_times.get_or_init(find_missed).as_ref()?;
+        if variant.missed_times().is_subset(missed) {
+            return Some(variant);
+        }
+        options.may_miss = Some(missed.clone());
+        run(scenario, &options)
+    }
+
+    fn rerun(
+        &self,
+        without: &[&str],
+        schedule: Option<u64>,
+        justified_exits: &[Failure],
+    ) -> Option<Rerun> {
+        let mut options = self.inputs.plain_options();
+        let fixed = &mut options.bug_overrides.without;
+        fixed.extend(without.iter().map(|id| (*id).to_owned()));
+        let rescheduled = schedule.map(|seed| self.inputs.scenario.with_schedule(seed));
+        let scenario = rescheduled.as_ref().unwrap_or(self.inputs.scenario);
+        let mut trial = self.with_all_faults(scenario, options)?;
+        let events = trial.run.world().events();
+        trial.continue_until(self.earliest_end);
+        let summary = trial.run.check_summary();
+        let exits = summary.process_exits.iter().filter(|exit| {
+            exit.justification.is_none() || justified_exits.contains(&Failure::of(&exit.violation))
+        });
+        let violations = (summary.violations().iter()).chain(exits.map(|exit| &exit.violation));
+        let evidence = Evidence {
+            stuck_at: (!trial.is_complete).then(|| trial.run.now()),
+            ..Evidence::of(violations, events)
+        };
+        Some(Rerun::new(evidence, &summary))
+    }
 }
 
 /// The releases that can run, and the changes of the options and of the scenario. Its fixes count only if they hold in the whole run.
