@@ -61,6 +61,13 @@ pub(crate) struct Link {
 }
 
 impl Link {
+    fn is_impaired(&self, default_delay: Time) -> bool {
+        self.state == LinkState::Cut
+            || self.bytes_per_second.is_some()
+            || self.loss > 0
+            || self.delay != default_delay
+    }
+
     /// Queues a message of `size` bytes behind earlier ones, and returns the time at which its last byte is sent.
     fn transmit(&mut self, now: Time, size: u64) -> Time {
         let Some(rate) = self.bytes_per_second else {
@@ -321,20 +328,14 @@ impl Network {
 
     /// Whether [`Self::repair`] would change this direction.
     pub fn is_impaired(&self, direction: Direction) -> bool {
-        self.state(direction) == LinkState::Cut
-            || self.is_limited(direction)
-            || self.loss(direction) > 0
-            || self.delay(direction) != self.default_delay
+        (self.links.get(&direction)).is_some_and(|link| link.is_impaired(self.default_delay))
     }
 
     /// Whether [`Self::heal`] would change nothing.
     pub fn is_healthy(&self) -> bool {
         self.rules.is_empty()
             && self.dns_overrides.is_empty()
-            && !self
-                .links
-                .keys()
-                .any(|direction| self.is_impaired(*direction))
+            && !(self.links.values()).any(|link| link.is_impaired(self.default_delay))
     }
 
     /// Resolves the receiver's host name, and counts the request as misdirected if a DNS override applies.

@@ -23,6 +23,9 @@ pub(super) enum Shutdown {
 impl Shutdown {
     /// Reads the shutdown markers. `epoch` is the last registered broker epoch, and `is_complete` means that the copy omits no file.
     pub(super) fn of(node: &PlannedNode, epoch: i64, is_complete: bool) -> Self {
+        if has_clean_shutdown_marker(&node.disk, &node.server().log_dirs, epoch) {
+            return Shutdown::Clean;
+        }
         let dirs = || node.server().log_dirs.iter();
         let has_file = |dir: &str, name| node.disk.has_entry(&path::join(dir, name));
         // A checkpoint shows that the broker has run, and a missing `.lock` is consistent with a clean shutdown, which deletes it.
@@ -38,9 +41,7 @@ impl Shutdown {
                 || folders.any(|name| !world::is_metadata_log(&name))
         };
         let used: Vec<String> = dirs().filter(is_used).cloned().collect();
-        if has_clean_shutdown_marker(&node.disk, &node.server().log_dirs, epoch) {
-            Shutdown::Clean
-        } else if !used.is_empty() && has_clean_shutdown_marker(&node.disk, &used, epoch) {
+        if !used.is_empty() && has_clean_shutdown_marker(&node.disk, &used, epoch) {
             Shutdown::BeforeNewDirectory
         } else if dirs().any(|dir| {
             epoch_in_marker(&node.disk, dir).is_some_and(|old| (0..epoch).contains(&old))

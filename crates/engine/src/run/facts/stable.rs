@@ -241,19 +241,19 @@ impl<'a> WritableCluster<'a> {
     fn has_noticed_fault(self, machine: &Machine, node: NodeView<'_>) -> bool {
         let (network, id, leader) = (self.run.world.network(), node.id(), self.leader.id());
         let is_impaired = |from, to| network.is_impaired(Direction { from, to });
+        let can_follow = self.round_trip(node).is_some();
+        let has_fault = machine.is_paused()
+            || machine.disk().disk_state() != DiskState::Healthy
+            || is_impaired(id, leader)
+            || is_impaired(leader, id);
+        if can_follow && !has_fault {
+            return true;
+        }
         let timeout = millis(node.config().server().quorum.fetch_timeout_ms);
         // A link that is too slow for fetches still delivers the messages that are on their way, such as a heartbeat.
-        let in_flight = match self.round_trip(node) {
-            Some(_) => None,
-            None => self.run.world.fetch_round_trip(id, leader),
-        };
+        let in_flight = (self.run.world.fetch_round_trip(id, leader)).filter(|_| !can_follow);
         let notice = timeout + in_flight.unwrap_or(Time::ZERO) + ROUND_TRIP_MARGIN;
         self.run.now() >= self.run.last_fault_at + notice
-            || !(machine.is_paused()
-                || machine.disk().disk_state() != DiskState::Healthy
-                || is_impaired(id, leader)
-                || is_impaired(leader, id)
-                || self.round_trip(node).is_none())
     }
 
     /// The round-trip time of a node's fetches; `None` if an injected network fault keeps the node from following the leader. A wrong
