@@ -184,6 +184,22 @@ fn an_emptied_file_is_damaged_even_if_both_sides_of_a_diff_have_it() {
 }
 
 #[test]
+fn an_archive_does_not_differ_from_the_folder_that_it_was_made_of() {
+    let work = tempfile::tempdir().unwrap();
+    let [data, archive] = ["data", "data.tar"].map(|name| work.path().join(name));
+    let original = golden().join("a-static-f4.3.1-s4.3.1/input.tar.gz");
+    let unpacked = flate2::read::GzDecoder::new(fs::File::open(original).unwrap());
+    tar::Archive::new(unpacked).unpack(&data).unwrap();
+    let mut builder = tar::Builder::new(fs::File::create(&archive).unwrap());
+    builder.append_dir_all("var/data", &data).unwrap();
+    builder.finish().unwrap();
+    let diff = || inspect(&[archive.to_str().unwrap(), "--diff", data.to_str().unwrap()]).0;
+    assert_eq!(diff(), Exit::Success);
+    fs::remove_file(&files(&data, &["bootstrap.checkpoint"])[0]).unwrap();
+    assert_eq!(diff(), Exit::Failed);
+}
+
+#[test]
 fn diff_compares_two_directories() {
     let case = |id: &str| golden().join(id).join("input.tar.gz").display().to_string();
     let (first, other) = (

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use disk::tree::Budget;
-use files::inspect::diff::Comparison;
+use files::inspect::diff::{Comparison, align_paths};
 use files::inspect::text::{self, Verbosity};
 use files::inspect::{Document, inspect};
 use files::json::{self, Secrets};
@@ -40,10 +40,11 @@ pub struct InspectArgs {
 pub fn run(args: &InspectArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let secrets = Secrets::shown_if(args.show_secrets);
     let mut budget = Budget::default();
-    let report = inspect(&args.path, &mut budget)?;
+    let mut report = inspect(&args.path, &mut budget)?;
     let mut unreadable_count = report.not_read.len();
     let failure_count = if let Some(other) = &args.diff {
-        let other = inspect(other, &mut budget)?;
+        let mut other = inspect(other, &mut budget)?;
+        align_paths(&mut report, &mut other);
         let comparison = Comparison::new(&report, &other, secrets);
         match args.output.format() {
             OutputFormat::Json => json::print(console, &comparison.document())?,

@@ -77,6 +77,18 @@ impl FileDiff {
     }
 }
 
+/// An archive has the name of the packed folder in its paths. If no file would meet another for that reason, this removes the folders
+/// that enclose each source.
+pub fn align_paths(left: &mut InspectReport, right: &mut InspectReport) {
+    let paths: BTreeSet<&str> = left.files.iter().map(|file| file.path.as_str()).collect();
+    let shares_path = (right.files.iter()).any(|file| paths.contains(file.path.as_str()));
+    let is_archive = |report: &InspectReport| matches!(report.kind, SourceKind::Archive(_));
+    if !shares_path && (is_archive(left) || is_archive(right)) {
+        left.strip_enclosing_folders();
+        right.strip_enclosing_folders();
+    }
+}
+
 /// Compares two reports file by file. Two single files are compared even if their names differ.
 fn compare(left: &InspectReport, right: &InspectReport, secrets: Secrets) -> Vec<FileDiff> {
     let are_single_files = left.kind == SourceKind::File && right.kind == SourceKind::File;

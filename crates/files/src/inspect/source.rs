@@ -55,6 +55,24 @@ impl InspectReport {
         let damaged = self.files.iter().filter(|file| !file.damage.is_empty());
         damaged.count()
     }
+
+    /// Makes the paths relative to the innermost folder that holds them all.
+    pub(super) fn strip_enclosing_folders(&mut self) {
+        let files = self.files.iter_mut().map(|file| &mut file.path);
+        let skipped = self.not_read.iter_mut().map(|entry| &mut entry.path);
+        let mut paths: Vec<_> = files
+            .chain(skipped)
+            .filter(|path| !path.is_empty())
+            .collect();
+        while let Some(first) = paths.first()
+            && let Some(end) = first.find('/')
+            && paths.iter().all(|path| path.starts_with(&first[..=end]))
+        {
+            for path in &mut paths {
+                path.replace_range(..=end, "");
+            }
+        }
+    }
 }
 
 /// Reads the source at `path`, without parsing its files.
