@@ -107,8 +107,9 @@ impl ProblemDescription {
         let node = violation
             .node
             .map_or_default(|node| format!(" on node {node}"));
-        let is_permitted_exit = violation.breach.exit_justification().is_some();
-        let advice = violation.node.filter(|_| is_permitted_exit).map(|node| {
+        let lacks_expectation = violation.breach.exit_justification().is_some()
+            && judgement.status(entry) != Status::Expected;
+        let advice = violation.node.filter(|_| lacks_expectation).map(|node| {
             Block::step(
                 "if intended",
                 format!("Add the line `expect exited {node}`, and do not wait for this node, as `roll` does."),

@@ -343,7 +343,7 @@ fn withholding_reason(diagnosis: &Diagnosis) -> Option<String> {
         "the logs of {replicas} are damaged or unreadable, and no order of starts lets an intact replica lead each of them first; a damaged leader makes the other replicas truncate their logs, so repair or restore those folders before any broker starts"
     ));
     let missing = describe(&missing).map(|replicas| format!(
-        "the given files do not show the log ends of {replicas}; stop these brokers, and run `kraftsim collect` on them"
+        "the given files do not show the log ends of {replicas}; stop these brokers and run `kraftsim collect` on them, or, if you have done so, check whether those folders have lost files"
     ));
     let reasons = damaged.into_iter().chain(missing);
     reasons.reduce(|first, second| format!("{first}; {second}"))

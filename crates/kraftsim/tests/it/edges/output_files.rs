@@ -35,6 +35,16 @@ fn an_exported_scenario_escapes_a_line_break_in_a_config_value() {
 }
 
 #[test]
+fn shrink_does_not_ask_for_an_expectation_that_the_scenario_has() {
+    let text = "version 5\nenvironment ideal\ncontrollers 1\nformat all\nstart all\nrun 3s\nrestart 1 on 4.0.2\nrun 3s\n";
+    for (expectation, is_asked) in [("", true), ("expect exited 1\n", false)] {
+        let dir = Workdir::with_scenario(&format!("{text}{expectation}"));
+        let printed = dir.stderr("shrink a.scenario --effort 1");
+        assert_eq!(printed.contains("if intended"), is_asked, "{printed}");
+    }
+}
+
+#[test]
 fn a_refused_format_is_printed_without_its_consequences() {
     let text = "version 5\nenvironment ideal\ncontrollers 1\nobservers 4\nformat all\nstart all\nrun 1s\nexpect running 4\n";
     let dir = Workdir::with_scenario(text);
