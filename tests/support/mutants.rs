@@ -15,6 +15,9 @@ pub fn needs_upgrade(mutant: Mutant) -> bool {
     mutant == Mutant::UpgradeWithoutMinIsr || mutant.category() == MutantCategory::Upgrades
 }
 
+/// Only its stored scenario detects this mutant. A path repeats an upgrade until it succeeds, which repairs the follower's level.
+pub const MISSED_BY_PATHS: Mutant = Mutant::TruncatedUpgradeStays;
+
 /// The mutants that random runs can detect. [`RESULTS`] has an entry for each.
 pub fn searched_mutants() -> Vec<Mutant> {
     let mutants = Mutant::ALL.iter().copied();
@@ -57,7 +60,7 @@ pub fn page(searches: &Searches) -> String {
     let (mutant_count, searched_count) = (Mutant::ALL.len(), searches.len());
     write!(
         page,
-        "\nThere are {mutant_count} mutants. {searched_count} were searched, and {hit_count} of them were found. The others need an [upgrade path](../upgrade-properties.md).\n"
+        "\nThere are {mutant_count} mutants. {searched_count} were searched, and {hit_count} of them were found. The others need an upgrade, and [paths](../upgrade-properties.md) find all but one of them.\n"
     )
     .expect("writing to a String cannot fail");
     for category in MutantCategory::ALL {
@@ -79,6 +82,7 @@ fn row(mutant: Mutant, searches: &Searches) -> String {
     let search = searches.get(name);
     let seeds = seeds_until_found(search);
     let result = match search.and_then(|search| Some((search, search.median.as_ref()?))) {
+        None if mutant == MISSED_BY_PATHS => "| not found | | | an upgrade".to_owned(),
         None if needs_upgrade(mutant) => "| | | | an upgrade".to_owned(),
         None => format!("| {seeds} | | |"),
         Some((search, hit)) => {

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use itertools::Itertools;
 use kraftsim::Release::{self, *};
 use kraftsim::property::{Checker, Fault, Generator, History, Outcome, Step, UpgradePath, Verdict};
-use kraftsim_tests::mutants::needs_upgrade;
+use kraftsim_tests::mutants::{MISSED_BY_PATHS, needs_upgrade};
 use kraftsim_tests::tier;
+use rayon::prelude::*;
 use releases::Mutant;
 
 /// The maximum number of upgrade paths that a test generates to find a mutant.
@@ -46,22 +48,19 @@ impl StoredHazard {
         Self::all().find(|hazard| hazard.name == name).unwrap()
     }
 
-    /// The first of these paths that has the problem.
-    fn first_in(&self, mut paths: impl Iterator<Item = UpgradePath>) -> Verdict {
-        let verdict = paths.find_map(|path| {
-            let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
-            let has_problem = verdict
-                .hazards()
-                .iter()
-                .any(|hazard| hazard.name == self.name);
-            has_problem.then_some(verdict)
-        });
-        verdict.expect(self.name)
+    fn is_in(&self, verdict: &Verdict) -> bool {
+        (verdict.hazards().iter()).any(|hazard| hazard.name == self.name)
     }
 
+    /// The verdict of the first seed with which the short path has the problem.
     fn verdict(&self) -> Verdict {
-        let path = |seed| UpgradePath::parse(seed, self.text).unwrap();
-        self.first_in((self.seed..).take(300).map(path))
+        let mut verdicts = (self.seed..).take(300).map(|seed| {
+            let path = UpgradePath::parse(seed, self.text).unwrap();
+            Checker::accepting_known_hazards().check(&path).unwrap()
+        });
+        verdicts
+            .find(|verdict| self.is_in(verdict))
+            .expect(self.name)
     }
 }
 
@@ -80,7 +79,9 @@ fn shrink(checker: &Checker, path: &UpgradePath) -> Verdict {
 #[test]
 fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
     let baseline_checker = Checker::accepting_known_hazards();
-    let mutants = Mutant::ALL.iter().filter(|mutant| needs_upgrade(**mutant));
+    let mutants = Mutant::ALL
+        .iter()
+        .filter(|mutant| needs_upgrade(**mutant) && **mutant != MISSED_BY_PATHS);
     // The lower tiers replay a stored scenario of each mutant, and search only for the first.
     for mutant in mutants.take(tier::by_tier(1, 1, usize::MAX)) {
         let checker = baseline_checker.clone().with_bug(mutant.name());
@@ -131,9 +132,19 @@ fn every_stored_hazard_is_reported_in_five_steps() {
 #[test]
 fn the_generator_finds_every_stored_hazard() {
     // The lower tiers search only for the first, which is common.
-    for stored in StoredHazard::all().take(tier::by_tier(1, 1, usize::MAX)) {
-        stored.first_in((1..=10_000).map(|seed| stored.generator.generate(seed).unwrap()));
-    }
+    let hazards = StoredHazard::all().take(tier::by_tier(1, 1, usize::MAX));
+    // Hazards with the same options share one search.
+    let searches = hazards.into_group_map_by(|stored| format!("{:?}", stored.generator));
+    searches.into_par_iter().for_each(|(_, mut missing)| {
+        for seed in 1..=10_000 {
+            let Some(stored) = missing.first() else { break };
+            let path = stored.generator.generate(seed).unwrap();
+            let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
+            missing.retain(|stored| !stored.is_in(&verdict));
+        }
+        let names: Vec<_> = missing.iter().map(|stored| stored.name).collect();
+        assert!(names.is_empty(), "{names:?}");
+    });
 }
 
 #[test]
