@@ -112,10 +112,6 @@ impl<'a> Attribution<'a> {
             let finding = None;
             return Causes { finding, bugs };
         }
-        // If the scenario lacks the failure, as it does that of a custom invariant, every fix would seem to remove it.
-        if !self.rerun(&[]).is_some_and(|run| run.has(failure)) {
-            return Causes::default();
-        }
         if let Some(bugs) = self.causes_of_consequence(failure, at) {
             let finding = None;
             return Causes { finding, bugs };
@@ -127,16 +123,34 @@ impl<'a> Attribution<'a> {
                 _ => (finding, bugs) = self.causes_that_hide_a_finding(failure, at),
             }
         }
-        if bugs.is_empty()
-            && finding.is_none()
-            && let Some(causes) = self.causes_of_awaited_exit(failure, at)
-        {
-            return causes;
-        }
-        if bugs.is_empty() && finding.is_none() {
+        if bugs.is_empty() && finding.is_none() && self.is_reproduced(failure) {
+            if let Some(causes) = self.causes_of_awaited_exit(failure, at) {
+                return causes;
+            }
             bugs = self.causes_of_unlisted_symptom(failure, at);
         }
         Causes { finding, bugs }
+    }
+
+    /// Whether an unchanged rerun has the failure. If it lacks it, as it does that of a custom invariant, every fix seems to remove it.
+    fn is_reproduced(&mut self, failure: &Failure) -> bool {
+        self.rerun(&[]).is_some_and(|run| run.has(failure))
+    }
+
+    /// Whether fixing all `bugs` changes neither the schedule nor the moment of the failure. Then no subset needs a rerun.
+    fn is_unaffected_by(
+        &mut self,
+        bugs: &[&'static KnownBug],
+        failure: &Failure,
+        at: Time,
+    ) -> bool {
+        let entry = (failure.clone(), at);
+        let remaining = self.remaining_failures(bugs, failure, at);
+        remaining.is_some_and(|remaining| remaining.contains(failure))
+            && self.keeps_schedule(bugs)
+            && self
+                .rerun(bugs)
+                .is_some_and(|run| run.failures.contains(&entry))
     }
 
     /// The causes of the exit for which a wait has failed. A rerun can fail that wait in another way, because a recorded scenario
@@ -237,8 +251,11 @@ impl<'a> Attribution<'a> {
 
     fn causes_of_listed_symptom(&mut self, failure: &Failure, at: Time) -> Bugs {
         let all = self.bugs_listed_for(failure, at);
-        let (disruptive, targeted): (Bugs, Bugs) =
+        let (disruptive, mut targeted): (Bugs, Bugs) =
             all.iter().partition(|bug| bug.changes_most_runs());
+        if targeted.len() > 1 && self.is_unaffected_by(&targeted, failure, at) {
+            targeted.clear();
+        }
         // A bug whose precondition was observed is the likeliest.
         let (likely, others): (Bugs, Bugs) = targeted
             .iter()
@@ -351,7 +368,8 @@ impl<'a> Attribution<'a> {
         let remaining = fixed
             .unexplained()
             .filter(|other| *other == failure || is_wait && other.id == failure.id);
-        Some(remaining.cloned().collect())
+        let remaining: Vec<Failure> = remaining.cloned().collect();
+        (remaining.contains(failure) || self.is_reproduced(failure)).then_some(remaining)
     }
 
     fn rerun(&mut self, bugs: &[&'static KnownBug]) -> Option<&Evidence> {

@@ -1,3 +1,4 @@
+use std::cell::Cell;
 use std::collections::BTreeSet;
 
 use invariants::CheckSummary;
@@ -40,6 +41,9 @@ struct MockRun {
     /// Whether the failure needs the injected change.
     needs_addition: bool,
     summary: CheckSummary,
+    /// Whether every rerun has the events of the original.
+    keeps_schedule: bool,
+    rerun_count: Cell<usize>,
 }
 
 impl MockRun {
@@ -55,12 +59,17 @@ impl MockRun {
             preconditions: BTreeSet::new(),
             needs_addition: false,
             summary: CheckSummary::default(),
+            keeps_schedule: false,
+            rerun_count: Cell::new(0),
         }
     }
 
     fn causes(&self) -> BTreeSet<&'static str> {
         let mut first = self.rerun(&[], None).unwrap().evidence;
-        first.events = 7; // differs from every rerun, so that each fix appears to change the schedule
+        if !self.keeps_schedule {
+            first.events = 7;
+        }
+        self.rerun_count.set(0);
         causes(self, &first).remove(0).into_iter().collect()
     }
 }
@@ -89,7 +98,13 @@ impl Rerunnable for MockRun {
         } else {
             self.other_schedule_symptom
         };
-        let mut evidence = run(symptom.as_slice(), 9 + without.len() as u64);
+        self.rerun_count.update(|count| count + 1);
+        let extra_events = if self.keeps_schedule {
+            0
+        } else {
+            without.len() as u64
+        };
+        let mut evidence = run(symptom.as_slice(), 9 + extra_events);
         if let Some((_, symptom)) = self.earlier_failure.filter(|(bug, _)| has(bug)) {
             let (mut earlier, _) = run(&[symptom], 0).failures.remove(0);
             earlier.id = "Y-1";
@@ -134,6 +149,27 @@ fn several_bugs_are_reported_whether_they_act_together_or_alone() {
             .or(has(B).then_some(NodeBehind))
     };
     assert_eq!(causes(one_hides_the_other), both);
+}
+
+#[test]
+fn bugs_that_change_nothing_together_are_not_tried_one_by_one() {
+    let attribute = |symptom_of: SymptomFn| {
+        let mut run = MockRun::new(&[A, B, C], symptom_of);
+        run.keeps_schedule = true;
+        (run.causes(), run.rerun_count.get())
+    };
+    // One rerun has all three fixes, and the other has none.
+    assert_eq!(attribute(|_| Some(ImageDiffers)), ([].into(), 2));
+    assert_eq!(
+        attribute(|has| has(B).then_some(ImageDiffers)).0,
+        [B].into()
+    );
+}
+
+#[test]
+fn no_fix_is_credited_for_a_failure_that_an_unchanged_rerun_lacks() {
+    let without_failure = MockRun::new(&[A, B, C], |_| None);
+    assert!(causes(&without_failure, &run(&[ImageDiffers], 7))[0].is_empty());
 }
 
 #[test]
