@@ -24,6 +24,7 @@ mod first_property;
 mod ground_truth;
 mod incidents;
 mod inputs;
+mod laws;
 mod live_nodes;
 mod lost_logs;
 mod manual_0_1_5;

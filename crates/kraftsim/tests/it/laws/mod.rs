@@ -1,0 +1,1 @@
+//! The laws of the verdict in `docs/verdicts.md`, each tested through the program on generated input.
