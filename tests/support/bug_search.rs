@@ -45,7 +45,7 @@ const PROFILES: [&str; 15] = [
 const BROKERS_PROFILE: &str = "brokers";
 
 /// Scenario commands that clear a fault or start a process. [`required_commands`] keeps them, or the cluster could not recover.
-const RECOVERY_COMMANDS: [&str; 5] = ["start", "resume", "mend", "heal", "disarm"];
+const RECOVERY_COMMANDS: [&str; 5] = ["start", "resume", "repair", "heal", "disarm"];
 
 /// The first seeds of two consecutive ranges are this far apart.
 const SEED_RANGE_STRIDE: u64 = 100_000;

@@ -21,8 +21,8 @@ const FIXTURE: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
     "/../../tests/kafka-recordings/samples/real-nodes.gz"
 );
-const SCENARIO: &str = "version 5\nenvironment ideal\nstrict\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\nrun until working within 20s
-register-broker 101\nrun until answered within 5s\ncrash all\ntry lose-unsynced all\nstart all\nrun until working within 20s\n";
+const SCENARIO: &str = "version 6\nenvironment ideal\nstrict\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\nrun until ready within 20s
+register-broker 101\nrun until requests-completed within 5s\ncrash all\ntry lose-unsynced all\nstart all\nrun until ready within 20s\n";
 /// Encoded reply items. `FAILURE` and `HANG` carry the message `x`.
 const END: &[u8] = &[0];
 const FAILURE: &[u8] = &[4, 2, b'x', 0];
@@ -176,7 +176,7 @@ fn an_endless_loop_fails_a_scenario() {
         if let Some(reply) = reply {
             recording[THIRD_START].1 = Bytes::from_static(reply);
         }
-        let text = "version 5\nenvironment ideal\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\n";
+        let text = "version 6\nenvironment ideal\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\n";
         let outcome = run_scenario(text, replay_jars(recording).0).unwrap();
         outcome.unexpected_violations().count()
     };

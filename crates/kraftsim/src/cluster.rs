@@ -37,11 +37,11 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(30);
 /// let mut cluster = Cluster::strict(7, 3, QuorumKind::Dynamic)?;
 /// cluster.format("all", Release::V4_3_1)?;
 /// cluster.start("all", Release::V4_3_1)?;
-/// assert!(cluster.run_until("working", Duration::from_secs(10))?);
+/// assert!(cluster.run_until("ready", Duration::from_secs(10))?);
 ///
 /// let leader = cluster.leader().expect("a working cluster has one").to_string();
 /// cluster.crash(&leader)?;
-/// assert!(cluster.run_until("working", Duration::from_secs(10))?);
+/// assert!(cluster.run_until("ready", Duration::from_secs(10))?);
 /// cluster.start(&leader, Release::V4_3_1)?;
 ///
 /// assert!(cluster.roll(Release::V4_4_0)?);
@@ -186,7 +186,7 @@ impl Cluster {
     pub fn ask(&mut self, request: &str) -> Result<String, Problem> {
         let journal_start = self.journal().len();
         let output = self.execute(request)?;
-        self.run_until("answered", STEP_TIMEOUT)?;
+        self.run_until("requests-completed", STEP_TIMEOUT)?;
         let response = self.response_to(request, journal_start, output)?;
         Ok(response.message)
     }

@@ -54,7 +54,7 @@ fn play_with_jars(
 /// ```
 /// use kraftsim::judge::{CheckResult, RunResult};
 ///
-/// let judgement = kraftsim::judge("version 5\ncontrollers 1\nformat 1\nstart 1\nrun 5s\n")?;
+/// let judgement = kraftsim::judge("version 6\ncontrollers 1\nformat 1\nstart 1\nrun 5s\n")?;
 /// assert_eq!(judgement.result(), RunResult::Passed, "{judgement}");
 /// // The scenario has no broker.
 /// assert!(matches!(judgement.checks().result("BRK-1"), CheckResult::NotChecked(_)));

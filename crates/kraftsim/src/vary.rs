@@ -32,7 +32,7 @@ pub struct Cell {
 /// Like [`judge`](crate::judge()), for each combination of the `axes`, which are written as for `--vary`.
 ///
 /// ```
-/// let text = "version 5\nparameter to 4.4.0\ncontrollers 1\nformat 1 with 3.9.2\nstart 1 on $to\nrun until stable\n";
+/// let text = "version 6\nparameter to 4.4.0\ncontrollers 1\nformat 1 with 3.9.2\nstart 1 on $to\nrun until stable\n";
 /// let table = kraftsim::vary(text, &["to=4.2.1..4.4.0"])?;
 /// assert!(table.passed(), "{table}");
 /// # Ok::<(), kraftsim::Problem>(())

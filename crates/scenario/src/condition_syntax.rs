@@ -98,10 +98,10 @@ impl GroupParser {
 
 fn cluster_facts(input: &mut Input<'_>) -> ParseResult<Fact> {
     alt((
-        after_either(["ready", "working"], empty).value(Fact::Ready),
-        after_either(["converged", "in-step"], empty).value(Fact::Converged),
-        after_either(["quiescent", "quiet"], empty).value(Fact::Quiescent),
-        after_either(["requests-completed", "answered"], empty).value(Fact::RequestsCompleted),
+        keyword("ready").value(Fact::Ready),
+        keyword("converged").value(Fact::Converged),
+        keyword("quiescent").value(Fact::Quiescent),
+        keyword("requests-completed").value(Fact::RequestsCompleted),
         keyword("stable").value(Fact::Stable),
         keyword("writable").value(Fact::Writable),
         keyword("leader-unchanged").value(Fact::LeaderUnchanged),
@@ -123,8 +123,8 @@ fn role_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
             "leads",
             seq!(Fact::Leads(node_number, after("epoch", number("an epoch")))),
         ),
-        after_either(
-            ["advanced", "moved-on"],
+        after(
+            "advanced",
             seq!(Fact::MovedOn(nodes, after("beyond", number("an offset")))),
         ),
         after("voter", alt((voter_id, node.map(Fact::Voters)))),

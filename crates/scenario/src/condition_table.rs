@@ -167,18 +167,3 @@ pub const CONDITIONS: &[(&str, &str)] = &[
         "the nodes have loaded the same metadata",
     ),
 ];
-
-/// The legacy keywords that remain valid, as `(legacy keyword, standard keyword)`.
-pub const OLDER_NAMES: &[(&str, &str)] = &[
-    ("working", "ready"),
-    ("moved-on", "advanced"),
-    ("in-step", "converged"),
-    ("quiet", "quiescent"),
-    ("answered", "requests-completed"),
-];
-
-/// The standard keyword for a legacy keyword; `None` for any other word.
-pub fn standard_name(word: &str) -> Option<&'static str> {
-    let mut names = OLDER_NAMES.iter();
-    names.find_map(|(old, standard)| (*old == word).then_some(*standard))
-}

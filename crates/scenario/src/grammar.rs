@@ -118,7 +118,7 @@ pub(crate) fn after<'t, T>(
     preceded(keyword(word), cut_err(parser))
 }
 
-/// Like [`after`], for a keyword with an alias. Errors may suggest the alias, but do not list it.
+/// Like [`after`], for a keyword that has a second name in Kafka. Errors may suggest that name, but do not list it.
 pub(crate) fn after_either<'t, T>(
     [word, alias]: [&'static str; 2],
     parser: impl ModalParser<Input<'t>, T, EmptyError>,

@@ -23,4 +23,4 @@ pub const MAX_PRINTED_BYTES: usize = 64 << 20;
 pub const MAX_COMBINATIONS: usize = 1_000;
 
 /// The version of the language.
-pub const VERSION: u32 = 5;
+pub const VERSION: u32 = 6;

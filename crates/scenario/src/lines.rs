@@ -14,12 +14,15 @@ use super::furthest_failure::FurthestFailure;
 use super::grammar::{end_of_line, nesting_error};
 use super::limits::{MAX_DEPTH, MAX_LINE_BYTES, VERSION};
 use super::parameters::Parameters;
-use super::token::{Token, lines, tokenize};
+use super::token::{LineTokens, Token, lines, tokenize};
 use super::verbs::time::{Timing, end};
 use crate::{Problem, Span, Spanned};
 
-/// Adapts the tokens of a line before they are parsed.
-type Adapt = fn(&mut [Token]);
+/// Parses the tokens of a line.
+pub(crate) type ParseTokens<'a> = &'a dyn Fn(&[Token]) -> Result<ParsedLine, Problem>;
+
+/// Passes the tokens of a line to the parser, after the changes that the version of its file needs.
+pub(crate) type Adapt = fn(&mut [Token], ParseTokens<'_>) -> Result<ParsedLine, Problem>;
 
 /// Parses the lines of a scenario. It stops at the first error.
 pub(crate) fn parse_lines(text: &str, adapt: Adapt) -> Result<Scenario, Problem> {
@@ -39,8 +42,8 @@ pub(crate) fn parse_lines(text: &str, adapt: Adapt) -> Result<Scenario, Problem>
 }
 
 /// Parses one command, as written on a line of a scenario.
-pub fn parse_command(text: &str) -> Result<Command, Problem> {
-    match parse_line(text, 0, &Parameters::default(), |_| ())? {
+pub(crate) fn parse_one(text: &str, adapt: Adapt) -> Result<Command, Problem> {
+    match parse_line(text, 0, &Parameters::default(), adapt)? {
         // Reject a `try` or `refused` prefix: it sets the statement's expected outcome (`demand`), which a `Command` cannot hold.
         ParsedLine::Statement(statement)
             if statement.expected_outcome() == ExpectedOutcome::Effect =>
@@ -57,7 +60,7 @@ fn output_of(line: &str) -> Option<&str> {
     Some(output.strip_prefix(' ').unwrap_or(output).trim_end())
 }
 
-enum ParsedLine {
+pub(crate) enum ParsedLine {
     /// A blank line or a comment.
     Other(ScenarioLine),
     Output,
@@ -147,15 +150,19 @@ fn parse_line(
         let comment = format!(" {}", text.trim_end());
         return Ok(ParsedLine::Other(ScenarioLine::Comment(comment)));
     }
-    let mut lexed = tokenize(line, start)?;
-    lexed.tokens = parameters.substitute(lexed.tokens);
-    adapt(&mut lexed.tokens);
-    let (Some(first), Some(last)) = (lexed.tokens.first(), lexed.tokens.last()) else {
-        let comment = lexed.comment.map(ScenarioLine::Comment);
+    let LineTokens { tokens, comment } = tokenize(line, start)?;
+    adapt(&mut parameters.substitute(tokens), &|tokens| {
+        parse_tokens(tokens, comment.clone())
+    })
+}
+
+fn parse_tokens(tokens: &[Token], comment: Option<String>) -> Result<ParsedLine, Problem> {
+    let (Some(first), Some(last)) = (tokens.first(), tokens.last()) else {
+        let comment = comment.map(ScenarioLine::Comment);
         return Ok(ParsedLine::Other(comment.unwrap_or(ScenarioLine::Blank)));
     };
     let mut input = Stateful {
-        input: TokenSlice::new(&lexed.tokens),
+        input: TokenSlice::new(tokens),
         state: FurthestFailure::default(),
     };
     let prefix = outcome_prefix(&mut input).ok().flatten();
@@ -170,14 +177,14 @@ fn parse_line(
         Ok(None) => Ok(ParsedLine::End),
         Ok(Some(command)) => Ok(ParsedLine::Statement(Statement {
             command: Spanned::new(command, span),
-            comment: lexed.comment,
+            comment,
             expected: Spanned::unspanned(Vec::new()),
             demand: Spanned::new(
                 prefix.map_or(ExpectedOutcome::Effect, |(outcome, _)| outcome),
                 first.span.start..start,
             ),
         })),
-        Err(_) => Err(input.state.into_problem(&lexed.tokens, span.end)),
+        Err(_) => Err(input.state.into_problem(tokens, span.end)),
     }
 }
 

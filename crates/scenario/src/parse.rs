@@ -1,9 +1,8 @@
 //! Reads the text of a scenario.
 
-pub use crate::lines::parse_command;
-use crate::old::parse_as_written;
+use crate::old::{parse_as_written, parse_command_as_written};
 use crate::parameters::Parameters;
-use crate::{Problem, Scenario, without_secrets};
+use crate::{Command, Problem, Scenario, without_secrets};
 
 /// Parses a scenario, and converts one of an [earlier version](crate::old). It stops at the first error.
 pub fn parse(text: &str) -> Result<Scenario, Problem> {
@@ -13,6 +12,11 @@ pub fn parse(text: &str) -> Result<Scenario, Problem> {
     }
     crate::old::convert(&mut scenario);
     Ok(scenario)
+}
+
+/// Parses one command, as written on a line of a scenario.
+pub fn parse_command(text: &str) -> Result<Command, Problem> {
+    parse_command_as_written(text)
 }
 
 /// The text with the value of each [parameter](crate::parameters) in its place. All lines keep their numbers.

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 
 use crate::action::Declaration;
 use crate::action::{Action, DiskAction};
-use crate::condition_table::standard_name;
 use crate::document::output_line;
-use crate::old::parse_as_written;
-use crate::token::{stray_quote, word_or_quoted};
+use crate::old::{in_current_words, parse_as_written};
+use crate::token::word_or_quoted;
 use crate::{Command, Scenario, Span, Statement};
 
 /// Replaces these parts of `text`. They must not overlap, and insertions at one position keep their order.
@@ -76,11 +75,11 @@ impl Scenario {
             if old.expected_outcome() != statement.expected_outcome() {
                 edits.push((statement.demand.span.clone(), prefix.to_owned()));
             }
-            let has_old_word = (text[span.clone()].split_whitespace())
-                .any(|word| standard_name(word).is_some() || stray_quote(word).is_some());
             let is_version = matches!(command, Command::Declaration(Declaration::Version(_)));
-            if old.command.value != *command || has_old_word || is_version {
+            if old.command.value != *command || is_version {
                 edits.push((span, command.to_string()));
+            } else if let Some(new) = in_current_words(&text[span.clone()], command) {
+                edits.push((span, new));
             }
         }
         edit(text, edits)

@@ -6,7 +6,7 @@ use releases::{is_known_key, may_be_secret};
 
 use crate::action::{ClientAction, Declaration, MetadataRequest};
 use crate::condition::{Condition, Entity, Fact};
-use crate::lines::parse_command;
+use crate::old::parse_command_as_written;
 use crate::token::tokenize;
 use crate::verbs::declaration::NODE_GROUPS;
 use crate::{Command, Problem, Span, mask_urls};
@@ -133,7 +133,7 @@ fn continues_value(line: &str) -> bool {
         .filter(|rest| !rest.contains('"'));
     !line.trim_start().starts_with(['#', '|'])
         && !["", "end"].contains(&line.trim())
-        && parse_command(unquoted.unwrap_or(line))
+        && parse_command_as_written(unquoted.unwrap_or(line))
             .is_err_and(|problem| problem.span.start == start && problem.suggestion.is_none())
 }
 
@@ -145,7 +145,7 @@ fn mask_command(line: &str) -> Option<String> {
     {
         return None;
     }
-    let command = parse_command(line).ok()?;
+    let command = parse_command_as_written(line).ok()?;
     let properties = properties(&command);
     let tokens = tokenize(line, 0).ok()?.tokens;
     let mut masked = mask_urls(line);

@@ -203,19 +203,21 @@ impl Script {
         Script { commands }
     }
 
-    /// If the command at `index` is a `mend` (restores one link), replaces it with `heal` (restores all) and drops every other `mend`.
+    /// If the command at `index` is a `repair` (restores one link), replaces it with `heal` (restores all) and drops every other `repair`.
     fn with_heal_at(&self, index: usize) -> Option<Self> {
         use NetworkAction::{HealLink, HealOneWay};
-        let is_mend = |command: &Command| {
+        let is_repair = |command: &Command| {
             matches!(
                 command.action(),
                 Some(Action::Network(HealLink(..) | HealOneWay(_)))
             )
         };
         let mut commands = self.commands.clone();
-        let command = commands.get_mut(index).filter(|command| is_mend(command))?;
+        let command = commands
+            .get_mut(index)
+            .filter(|command| is_repair(command))?;
         *action_mut(command)? = NetworkAction::Heal.into();
-        commands.retain(|command| !is_mend(command));
+        commands.retain(|command| !is_repair(command));
         Some(Script { commands })
     }
 

@@ -41,7 +41,7 @@ fn names_a_language(line: &str) -> bool {
     let is_compared =
         line.contains("earlier_version(") && line.contains(|c: char| c.is_ascii_digit());
     is_compared
-        || (0..5).any(|number| {
+        || (0..6).any(|number| {
             let texts = [
                 format!("\"version {number}\\n"),
                 format!("Declaration::Version({number}"),

@@ -172,7 +172,7 @@ fn a_migrated_file_keeps_its_run() {
         let old = text(version, &lines);
         let options = Options::default();
         let new = convert_scenario(&old, &options, Refusals::AsWritten, &mut no_files).unwrap();
-        assert!(new.starts_with("version 5\n"), "{new}");
+        assert!(new.starts_with("version 6\n"), "{new}");
         let [before, after] = [&old, &new].map(|text| outcome(text));
         assert_eq!((after.hash, after.passed()), (before.hash, true), "{new}");
     }

@@ -273,8 +273,8 @@ impl fmt::Display for State {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             State::Stable => f.write_str("stable"),
-            State::Working => f.write_str("working"),
-            State::Quiet => f.write_str("quiet"),
+            State::Working => f.write_str("ready"),
+            State::Quiet => f.write_str("quiescent"),
             State::Active(id) => write!(f, "active {id}"),
             State::Running(nodes) => write!(f, "running {nodes}"),
             State::Down(nodes) => write!(f, "down {nodes}"),

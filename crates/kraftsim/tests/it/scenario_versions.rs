@@ -26,8 +26,8 @@ fn migrate(text: &str, options: &str) -> ([i32; 2], String) {
 fn migration_preserves_the_meaning_of_each_line() {
     let old = "version 2\ncontrollers 1 2\nset broker.rack a\nset metadata.max.idle.interval.ms 0\nformat all\nstart all\n\
                never down 1 2\nrun until quiet within 60s # quiet\n";
-    let new = "version 5\nenvironment ideal\ncontrollers 1 2\ntry set broker.rack a\nset metadata.max.idle.interval.ms 0\nformat all\n\
-               start all\nnever down all of 1 2\nrun until quiescent within 1min # quiet\n";
+    let new = "version 6\nenvironment ideal\ncontrollers 1 2\ntry set broker.rack a\nset metadata.max.idle.interval.ms 0\nformat all\n\
+               start all\nnever down all of 1 2\nrun until quiescent within 60s # quiet\n";
     assert_eq!(migrate(old, ""), ([0, 0], new.to_owned()));
     assert_eq!(migrate(new, ""), ([0, 0], new.to_owned()));
 }
@@ -37,7 +37,7 @@ fn a_failing_file_is_converted_and_still_fails() {
     for failing_command in ["heal", "expect down 1"] {
         let text = format!("version 2\ncontrollers 1\nformat 1\nstart 1\n{failing_command}\n");
         let (statuses, new) = migrate(&text, "--expect-violations");
-        assert_eq!((statuses, new.lines().next()), ([1, 1], Some("version 5")));
+        assert_eq!((statuses, new.lines().next()), ([1, 1], Some("version 6")));
     }
 }
 
@@ -67,11 +67,11 @@ const ISOLATED: &str = "controllers 1 2 3\nformat all\nstart all\nrun until stab
 #[test]
 fn a_file_without_a_version_is_current_and_bless_adds_the_line() {
     let dir = Workdir::with_scenario(ISOLATED);
-    let declared = Workdir::with_scenario(&format!("version 5\n{ISOLATED}"));
+    let declared = Workdir::with_scenario(&format!("version 6\n{ISOLATED}"));
     assert_eq!(hash(&dir), hash(&declared));
     dir.run_ok("run a.scenario --deny-warnings --bless");
     let blessed = dir.read("a.scenario");
-    let without_line = Workdir::with_scenario(blessed.strip_prefix("version 5\n").unwrap());
+    let without_line = Workdir::with_scenario(blessed.strip_prefix("version 6\n").unwrap());
     assert_eq!(hash(&without_line), hash(&dir));
 }
 
@@ -96,7 +96,7 @@ fn a_transcript_that_matches_only_as_version_1_keeps_its_run() {
     }
     dir.run_ok("migrate a.scenario");
     let migrated = dir.read("a.scenario");
-    assert!(migrated.starts_with("version 5\nenvironment ideal\n"));
+    assert!(migrated.starts_with("version 6\nenvironment ideal\n"));
     assert_eq!(hash(&dir), hash(&declared));
 }
 
@@ -139,7 +139,7 @@ fn the_note_of_a_seed_says_how_to_keep_its_run() {
 fn a_cluster_is_in_the_current_language_and_keeps_the_environment_of_its_version() {
     let mut cluster = Cluster::described("version 3\ncontrollers 1 2").unwrap();
     let text = cluster.scenario();
-    assert!(text.starts_with("version 5\nenvironment ideal\n"));
+    assert!(text.starts_with("version 6\nenvironment ideal\n"));
     assert!(cluster.execute("never running 1 2").is_err());
     assert!(cluster.execute("never running any of 1 2").is_ok());
 }

@@ -62,7 +62,7 @@ pub enum ClientAction {
     StopBroker(NodeId),
     /// `describe-features NODE`: prints the finalized features according to this node.
     DescribeFeatures(Spanned<NodeSelector>),
-    /// `inject-error` (alias `meet-bug`): injects an unexpected exception into the active controller.
+    /// `inject-error`: injects an unexpected exception into the active controller.
     InjectException,
     /// `describe-quorum`: prints the state of the quorum according to the leader.
     DescribeQuorum,

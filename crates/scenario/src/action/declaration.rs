@@ -58,7 +58,7 @@ pub enum Declaration {
     Strict,
     /// `pedantic`: like `strict`, but also reports defects that lose no data, such as a slow leader handover.
     Pedantic,
-    /// `version 5`: the version of the language in which the file was written.
+    /// `version 6`: the version of the language in which the file was written.
     Version(u32),
     /// `accept KAFKA-17333`: the known bugs that do not fail the run, or `all` or `none`.
     Accept(Vec<Spanned<String>>),

@@ -18,7 +18,7 @@ pub enum NetworkAction {
     Isolate(Nodes),
     /// `split 1 2 | 3 4 5`: cuts all links between the sides.
     Split(Vec<Nodes>),
-    /// `repair 1 2` (alias `mend`): removes cuts, delays and bandwidth limits between two nodes, in both directions.
+    /// `repair 1 2`: removes cuts, delays and bandwidth limits between two nodes, in both directions.
     HealLink(Spanned<NodeSelector>, Spanned<NodeSelector>),
     /// `repair 1 to 2`: removes cuts, delays and bandwidth limits in one direction.
     HealOneWay(LinkEnds),

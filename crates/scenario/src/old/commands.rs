@@ -42,7 +42,7 @@ pub(super) fn convert(scenario: &mut Scenario, version: u32) {
         |line: &Declaration| matches!(line, Declaration::Environment(EnvironmentKind::Lan { .. }));
     if version < 4 && !has_environment {
         defaults.push(Declaration::Environment(EnvironmentKind::Ideal));
-    } else if !has_environment || declarations().any(is_lan) {
+    } else if version < 5 && (!has_environment || declarations().any(is_lan)) {
         defaults.push(Declaration::StartTime(Time::ZERO, Time::ZERO));
     }
     if version < 2 && formats_with_default_tool(scenario) {

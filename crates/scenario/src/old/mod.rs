@@ -9,8 +9,8 @@ mod tokens;
 mod transcript;
 
 use commands::version_of;
-pub(crate) use tokens::parse_as_written;
-pub use tokens::with_quoted_names;
+pub use tokens::{current_keyword, with_quoted_names};
+pub(crate) use tokens::{in_current_words, parse_as_written, parse_command_as_written};
 pub use transcript::{comparable_line, comparable_output};
 
 use crate::action::{Declaration, EnvironmentKind};
@@ -42,6 +42,10 @@ fn version_line(scenario: &Scenario) -> Option<&Statement> {
 /// The version in which the scenario was written; `None` if that is the current one.
 pub fn earlier_version(scenario: &Scenario) -> Option<u32> {
     version_of(version_line(scenario)?).filter(|version| *version < VERSION)
+}
+
+fn is_before_5(scenario: &Scenario) -> bool {
+    earlier_version(scenario).is_some_and(|version| version < 5)
 }
 
 /// Whether the scenario has no `version` line. It is then current, but version 1 did not need that line either.
@@ -80,7 +84,7 @@ pub fn has_implied_try(statement: &Statement) -> bool {
 
 /// Whether the scenario was written for an earlier model of `lan`, so that its run can differ from its transcript.
 pub fn has_earlier_lan(scenario: &Scenario) -> bool {
-    earlier_version(scenario).is_some() && scenario.environment() != EnvironmentKind::Ideal
+    is_before_5(scenario) && scenario.environment() != EnvironmentKind::Ideal
 }
 
 /// Why the transcript of such a scenario can differ.
@@ -99,7 +103,7 @@ pub fn notes(scenario: &Scenario, has_violation: bool) -> Vec<Problem> {
     let inferred = "there is no `version` line, and the transcript is that of version 1; `kraftsim migrate` converts the file";
     let stricter = "a `version` line turns no check off, so an older file can fail a check that it did not have; \
         to expect such a violation, use `kraftsim migrate --expect-violations`";
-    let is_old = earlier_version(scenario).is_some();
+    let is_old = is_before_5(scenario);
     [
         (is_old && is_inferred, inferred),
         (is_old && has_violation, stricter),

@@ -2,7 +2,7 @@
 //!
 //! Both pass through the same filter, so a transcript that `--bless` has renewed below an old `version` line matches too.
 
-use super::earlier_version;
+use super::{current_keyword, earlier_version};
 use crate::Scenario;
 use crate::token::stray_quote;
 
@@ -72,10 +72,15 @@ pub fn comparable_line(version: u32, line: &str) -> Option<String> {
     let mut event = match (violated_id(event), event.strip_prefix("when: ")) {
         (Some(id), _) => format!("{VIOLATION}{id}"),
         // The conversion may have changed the arguments of the command.
-        (_, Some(command)) => format!("when: {}", command.split(' ').next()?),
-        _ => (RENAMED_UP_TO_4.iter())
-            .fold(event.to_owned(), |text, (old, new)| text.replace(old, new)),
+        (_, Some(command)) => {
+            let verb = command.split(' ').next()?;
+            format!("when: {}", current_keyword(verb).unwrap_or(verb))
+        }
+        _ => event.replace("`meet-bug`", "`inject-error`"),
     };
+    if version < 5 {
+        event = (RENAMED_UP_TO_4.iter()).fold(event, |text, (old, new)| text.replace(old, new));
+    }
     // A name that ends in a quote was printed without double quotes.
     for name in line.split('"').filter(|part| stray_quote(part).is_some()) {
         event = event.replace(&format!("\"{name}\""), name);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use winnow::stream::{Stateful, TokenSlice};
 
 use crate::condition_syntax::condition;
-use crate::condition_table::{CONDITIONS, OLDER_NAMES};
+use crate::condition_table::CONDITIONS;
 use crate::furthest_failure::FurthestFailure;
 use crate::{check, parse, parse_command, without_secrets};
 
@@ -60,10 +60,7 @@ fn every_condition_keyword_is_documented() {
         .iter()
         .filter_map(|(syntax, _)| syntax.split(' ').next());
     let names = first_words.flat_map(|word| word.split('|'));
-    let documented: BTreeSet<_> = names
-        .chain(OLDER_NAMES.iter().map(|(old, _)| *old))
-        .chain(["no"])
-        .collect();
+    let documented: BTreeSet<_> = names.chain(["no"]).collect();
     assert_eq!(input.state.words().collect::<BTreeSet<_>>(), documented);
 }
 

@@ -17,21 +17,21 @@ fn each_version_gets_the_lines_that_keep_its_run() {
     const BODY: &str =
         "format all;roll 1 2;back-up 1 as a;resolve leader to nothing;admin describe-features 1";
     let of = |version: u32| converted(&format!("version {version};{HEADER};{BODY}"));
-    assert_eq!(of(5), format!("version 5;{HEADER};{BODY}"));
-    assert_eq!(of(4), format!("version 5;start-time 0s;{HEADER};{BODY}"));
+    assert_eq!(of(5), format!("version 6;{HEADER};{BODY}"));
+    assert_eq!(of(4), format!("version 6;start-time 0s;{HEADER};{BODY}"));
     assert_eq!(
         of(3),
-        "version 5;environment ideal;controllers 1 2 3;brokers 3;set node.id 1;format all;roll 1 2 leader-last;back-up 1 as a;\
+        "version 6;environment ideal;controllers 1 2 3;brokers 3;set node.id 1;format all;roll 1 2 leader-last;back-up 1 as a;\
          resolve leader to nothing except-itself;admin describe-features 1"
     );
     assert_eq!(
         of(2),
-        "version 5;environment ideal;controllers 1 2 3;brokers 3;try set node.id 1;format all;roll 1 2 leader-last until ready;\
+        "version 6;environment ideal;controllers 1 2 3;brokers 3;try set node.id 1;format all;roll 1 2 leader-last until ready;\
          back-up 1 as a synced-only;resolve leader to nothing except-itself;admin describe-features 1"
     );
     assert_eq!(
         of(1),
-        "version 5;environment ideal;release 4.4.0;controllers 1 2 3;brokers 3;try set node.id 1;try format all;\
+        "version 6;environment ideal;release 4.4.0;controllers 1 2 3;brokers 3;try set node.id 1;try format all;\
          try roll 1 2 leader-last until ready;try back-up 1 as a synced-only;try resolve leader to nothing except-itself;admin describe-features 1"
     );
 }
@@ -42,7 +42,7 @@ fn conditions_get_their_quantifiers_and_standard_names_and_comments_stay() {
         converted(
             "# a;version 2;environment lan;controllers 1 2;repeat 2;  when quiet and no down 1,2 create-topic quiet # quiet;end;never  down   1"
         ),
-        "# a;version 5;start-time 0s;environment lan;controllers 1 2;repeat 2;  when quiescent and no down all of 1 2 create-topic quiet # quiet;end;never  down   1"
+        "# a;version 6;start-time 0s;environment lan;controllers 1 2;repeat 2;  when quiescent and no down all of 1 2 create-topic quiet # quiet;end;never  down   1"
     );
 }
 
@@ -65,7 +65,7 @@ fn a_file_without_a_version_is_current_unless_it_is_marked() {
     assert_eq!(earlier_version(&parse(text).unwrap()), None);
     assert_eq!(
         with_version_line(text),
-        "# a\r\nversion 5\r\ncontrollers 1\r\ncrash 1"
+        "# a\r\nversion 6\r\ncontrollers 1\r\ncrash 1"
     );
     let marked = as_version_1(text);
     let scenario = parse(&marked).unwrap();
@@ -125,7 +125,12 @@ fn a_transcript_is_compared_in_the_wording_of_its_version_only() {
             "node 1 responds to `a`: b; kraft.version 1",
         ),
         (
-            4,
+            5,
+            "node 1 responds to `meet-bug`: a\nwhen: mend 1 2",
+            "node 1 responds to `inject-error`: a\nwhen: repair 1 2",
+        ),
+        (
+            5,
             "VIOLATION of A-1: old",
             "VIOLATION of B-1: b\nVIOLATION of A-1: new",
         ),
@@ -154,5 +159,29 @@ fn other_events_and_a_missing_violation_still_differ() {
         ),
     ] {
         assert!(!agree(1, expected, printed), "{printed}");
+    }
+}
+
+#[test]
+fn retired_keywords_are_read_only_in_older_files() {
+    for (old, new) in [
+        ("kill 1 at sync of *.log", "crash 1 at sync of *.log"),
+        ("partition $node | 2", "split $node | 2"),
+        ("when working mend 1 to 2", "when ready repair 1 to 2"),
+        ("when in-step meet-bug", "when converged inject-error"),
+        ("roll $node on 4.4.0", "roll $node to 4.4.0"),
+        ("expect moved-on 1 beyond 2", "expect advanced 1 beyond 2"),
+        (
+            "expect answered and partition kill 0",
+            "expect requests-completed and partition kill 0",
+        ),
+    ] {
+        let file = |version, line| {
+            format!("version {version};parameter node 1;controllers 1 2;start $node;{line}")
+        };
+        assert_eq!(converted(&file(5, old)), file(6, new));
+        let problem = parse(&file(6, old).replace(';', "\n")).unwrap_err();
+        let suggested = problem.suggestion.unwrap();
+        assert!(new.contains(suggested.split('`').nth(1).unwrap()), "{old}");
     }
 }

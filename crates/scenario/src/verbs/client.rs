@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use winnow::combinator::{alt, empty, opt, seq};
+use winnow::combinator::{alt, opt, seq};
 use winnow::prelude::*;
 
 use super::metadata::{execution, request};
@@ -11,7 +11,7 @@ use super::process::on_release;
 use crate::Span;
 use crate::action::{ClientAction, CompoundError, CompoundRequest, MetadataRequest, UpgradeType};
 use crate::grammar::{
-    Input, ParseResult, after, after_either, flag, keyword, number, refuse, release, spanned, text,
+    Input, ParseResult, after, flag, keyword, number, refuse, release, spanned, text,
 };
 use crate::metadata_syntax::broker;
 use crate::nodes::node;
@@ -87,11 +87,11 @@ fn update_feature(direction: UpgradeType) -> impl Fn(&mut Input<'_>) -> ParseRes
     }
 }
 
-/// Parses the commands for topics, brokers and other metadata, and `inject-error` with its alias `meet-bug`.
+/// Parses the commands for topics, brokers and other metadata, and `inject-error`.
 fn other_request(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     alt((
         request,
-        after_either(["inject-error", "meet-bug"], empty).value(ClientAction::InjectException),
+        keyword("inject-error").value(ClientAction::InjectException),
         after(
             "start-broker",
             seq!(ClientAction::StartBroker(broker, on_release)),
@@ -147,7 +147,7 @@ impl fmt::Display for ClientAction {
                 write!(f, "start-broker {id}{}", optional("on", *release))
             }
             ClientAction::StopBroker(id) => write!(f, "stop-broker {id}"),
-            ClientAction::InjectException => f.write_str("meet-bug"),
+            ClientAction::InjectException => f.write_str("inject-error"),
             ClientAction::Metadata(request) => request.fmt(f),
             ClientAction::UpdateFeature {
                 feature,

@@ -1,5 +1,5 @@
-//! Parses and prints network faults. `cut` drops all messages on a link, and `break` only closes its connections. `repair` (alias
-//! `mend`) restores one link, and `heal` all. `strand` closes a message's connection, but still delivers a request late.
+//! Parses and prints network faults. `cut` drops all messages on a link, and `break` only closes its connections. `repair`
+//! restores one link, and `heal` all. `strand` closes a message's connection, but still delivers a request late.
 
 use std::fmt;
 
@@ -10,8 +10,8 @@ use winnow::prelude::*;
 
 use crate::action::{LinkEnds, MessageFault, MessageRange, NetworkAction, NodeSelector};
 use crate::grammar::{
-    Input, ParseResult, after, after_either, bar, flag, is_digits, keyword, number, ordinal, time,
-    variant, word_of_kind,
+    Input, ParseResult, after, bar, flag, is_digits, keyword, number, ordinal, time, variant,
+    word_of_kind,
 };
 use crate::nodes::{node, nodes};
 use crate::token::{optional, optional_time};
@@ -23,8 +23,8 @@ pub(crate) fn network(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
         after("cut", on_link(CutOneWay, Cut)),
         after("break", seq!(NetworkAction::Break(node, node))),
         after("isolate", nodes).map(NetworkAction::Isolate),
-        after_either(["split", "partition"], separated(2.., nodes, bar)).map(NetworkAction::Split),
-        after_either(["repair", "mend"], on_link(HealOneWay, HealLink)),
+        after("split", separated(2.., nodes, bar)).map(NetworkAction::Split),
+        after("repair", on_link(HealOneWay, HealLink)),
         keyword("heal").value(NetworkAction::Heal),
         after(
             "limit",
@@ -135,8 +135,8 @@ impl fmt::Display for NetworkAction {
             NetworkAction::Break(a, b) => write!(f, "break {a} {b}"),
             NetworkAction::Isolate(nodes) => write!(f, "isolate {nodes}"),
             NetworkAction::Split(sides) => write!(f, "split {}", sides.iter().format(" | ")),
-            NetworkAction::HealLink(a, b) => write!(f, "mend {a} {b}"),
-            NetworkAction::HealOneWay(link) => write!(f, "mend {link}"),
+            NetworkAction::HealLink(a, b) => write!(f, "repair {a} {b}"),
+            NetworkAction::HealOneWay(link) => write!(f, "repair {link}"),
             NetworkAction::Heal => f.write_str("heal"),
             NetworkAction::Delay(link, delay) => {
                 write!(f, "delay {link} by {}", duration::print(*delay))

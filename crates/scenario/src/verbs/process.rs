@@ -10,8 +10,7 @@ use winnow::prelude::*;
 use crate::action::{DiskPoint, PowerLoss, ProcessAction};
 use crate::duration;
 use crate::grammar::{
-    Input, ParseResult, after, after_either, from_table, number, ordinal, release, text, time,
-    variant,
+    Input, ParseResult, after, from_table, number, ordinal, release, text, time, variant,
 };
 use crate::nodes::nodes;
 use crate::token::{optional, optional_time, word_or_quoted};
@@ -38,12 +37,10 @@ pub(crate) fn process(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
             "stop",
             seq!(ProcessAction::Stop(nodes, opt(after("within", time)))),
         ),
-        after_either(["crash", "kill"], (nodes, opt(after("at", disk_point)))).map(
-            |(nodes, at)| match at {
-                Some(point) => ProcessAction::CrashAt(nodes, point),
-                None => ProcessAction::Crash(nodes),
-            },
-        ),
+        after("crash", (nodes, opt(after("at", disk_point)))).map(|(nodes, at)| match at {
+            Some(point) => ProcessAction::CrashAt(nodes, point),
+            None => ProcessAction::Crash(nodes),
+        }),
         after("pause", pause),
         after("resume", nodes).map(ProcessAction::Resume),
         faults,

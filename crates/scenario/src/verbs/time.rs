@@ -15,8 +15,7 @@ use crate::action::Nodes;
 use crate::condition_syntax::condition;
 use crate::duration;
 use crate::grammar::{
-    Input, ParseResult, after, after_either, flag, keyword, nested, number, refuse, release, text,
-    time,
+    Input, ParseResult, after, flag, keyword, nested, number, refuse, release, text, time,
 };
 use crate::nodes::{node, nodes};
 use crate::token::{optional, optional_time, word_or_quoted};
@@ -107,7 +106,7 @@ fn roll(input: &mut Input<'_>) -> ParseResult<Timing> {
     let to = if input.is_empty() || has_condition {
         None
     } else {
-        Some(alt((after_either(["to", "on"], release), release)).parse_next(input)?)
+        Some(alt((after("to", release), release)).parse_next(input)?)
     };
     Ok(Timing::Roll(Roll {
         nodes: targets,

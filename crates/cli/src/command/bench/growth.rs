@@ -108,7 +108,7 @@ impl Dimension {
             "all"
         };
         format!(
-            "version 5
+            "version 6
 {header}
 format {unformatted}
 start all

@@ -23,20 +23,12 @@ const IN_PROSE: [[&str; 3]; 6] = [
         commit, or only for their append"],
     ["Effects", "`try COMMAND`", "allows the command to succeed, to be refused or to have no effect"],
     ["Effects", "`refused COMMAND`", "requires that the command is refused. A timeout or a lost leadership is not a refusal"],
-    ["Declarations", "`version 5`", "says in which version of the language the file is written, so that it keeps its run in later releases"],
+    ["Declarations", "`version 6`", "says in which version of the language the file is written, so that it keeps its run in later releases"],
     ["Time", "`end`", "ends the commands of a `repeat`"],
 ];
 
 /// The words that can precede another command.
 const PREFIXES: [&str; 3] = ["admin", "try", "refused"];
-
-/// The older keywords that scenarios still accept, and the present ones.
-const OLDER_NAMES: [(&str, &str); 4] = [
-    ("kill", "crash"),
-    ("meet-bug", "inject-error"),
-    ("mend", "repair"),
-    ("partition", "split"),
-];
 
 /// One row of the manual.
 #[derive(Clone, Serialize)]
@@ -116,8 +108,10 @@ pub(super) fn names() -> Vec<&'static str> {
 
 /// The commands with a form that begins with these words, such as `run until`.
 pub(super) fn named(words: &str) -> Option<Vec<Command>> {
-    let renamed = OLDER_NAMES.iter().find(|(old, _)| *old == words);
-    let start = format!("{} ", renamed.map_or(words, |(_, new)| new));
+    let start = format!(
+        "{} ",
+        scenario::old::current_keyword(words).unwrap_or(words)
+    );
     let mut commands = all();
     commands.retain(|command| {
         command

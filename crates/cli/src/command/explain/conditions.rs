@@ -1,6 +1,6 @@
 //! Explains the conditions that scenario commands such as `expect` and `never` accept.
 
-use scenario::condition_table::{CONDITIONS, OLDER_NAMES, standard_name};
+use scenario::condition_table::CONDITIONS;
 use serde_json::{Value, json};
 use viewer::summary::Block;
 
@@ -15,21 +15,14 @@ fn keywords(syntax: &str) -> impl Iterator<Item = &str> {
     syntax.split(' ').take(1).flat_map(|word| word.split('|'))
 }
 
-fn older_name(syntax: &str) -> Option<&'static str> {
-    OLDER_NAMES.iter().find_map(|(old, standard)| {
-        keywords(syntax)
-            .any(|name| name == *standard)
-            .then_some(*old)
-    })
-}
-
 pub(super) fn names() -> impl Iterator<Item = &'static str> {
     CONDITIONS.iter().flat_map(|(syntax, _)| keywords(syntax))
 }
 
 /// Looks up a condition by name.
 pub(super) fn find(query: &str) -> Option<Topic> {
-    let query = standard_name(query).unwrap_or(query);
+    let renamed = scenario::old::current_keyword(query);
+    let query = (renamed.filter(|new| names().any(|name| name == *new))).unwrap_or(query);
     let mut rows = CONDITIONS.to_vec();
     rows.retain(|(syntax, _)| keywords(syntax).any(|name| name == query));
     (!rows.is_empty()).then(|| topic(&rows))
@@ -44,7 +37,6 @@ pub(super) fn topic(conditions: &[(&str, &str)]) -> Topic {
         json!({
             "condition": keywords(syntax).next(),
             "syntax": syntax,
-            "older_name": older_name(syntax),
             "summary": meaning,
         })
     });

@@ -45,7 +45,7 @@ impl Case {
     }
 }
 
-const HEAD: &str = "version 5
+const HEAD: &str = "version 6
 controllers 1 2 3
 # Without no-op records, the crash points are those of real changes.
 set metadata.max.idle.interval.ms 0

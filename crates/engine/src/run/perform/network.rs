@@ -1,4 +1,4 @@
-//! Performs `cut`, `break`, `isolate`, `split`, `mend`, `heal`, `delay`, `limit`, `loss`, `drop`, `strand` and `resolve`.
+//! Performs `cut`, `break`, `isolate`, `split`, `repair`, `heal`, `delay`, `limit`, `loss`, `drop`, `strand` and `resolve`.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
