@@ -56,7 +56,7 @@ impl Start {
     /// The arguments for starting a node with this configuration and these rules.
     pub fn node(&self, config: ServerConfig, rules: Rules) -> NodeStart {
         NodeStart {
-            config: Arc::new(NodeConfig::new(config)),
+            config: Arc::new(NodeConfig::on_localhost(config)),
             rules: Arc::new(rules),
             // Run all components, because broker sessions would otherwise never expire.
             components: Components::AllRoles,

@@ -8,6 +8,8 @@ use releases::config::UnadvertisedController;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeConfig {
     server: ServerConfig,
+    /// The name of the machine, which a listener without a host advertises.
+    machine_name: String,
     endpoints: Endpoints,
     controller_listener: ListenerName,
     advertised: AdvertisedRouting,
@@ -37,15 +39,25 @@ pub enum AddressMatch {
 }
 
 impl NodeConfig {
-    /// Derives the node's endpoints from its server configuration.
+    /// Derives the node's endpoints from its server configuration. Its machine has the name `machine-ID`.
     pub fn new(server: ServerConfig) -> Self {
+        let name = format!("machine-{}", server.node_id);
+        Self::on_machine(server, name)
+    }
+
+    /// Like [`Self::new`], for a node that shares its machine with its peers.
+    pub fn on_localhost(server: ServerConfig) -> Self {
+        Self::on_machine(server, LOCALHOST.to_owned())
+    }
+
+    fn on_machine(server: ServerConfig, machine_name: String) -> Self {
         // An unadvertised listener is reached at the node's address in `controller.quorum.voters`, whatever the controller registers.
         let listeners = server
             .effective_advertised_controller_listeners(UnadvertisedController::AtItsVoterAddress);
         let endpoints = Endpoints::in_order(listeners.iter().map(|listener| {
             (
                 ListenerName::normalised(&listener.name),
-                address_of(listener),
+                address_of(listener, &machine_name),
             )
         }));
         let first_listener = server.controller_listener_names.first();
@@ -53,6 +65,7 @@ impl NodeConfig {
         NodeConfig {
             controller_listener: ListenerName::normalised(controller_listener),
             server,
+            machine_name,
             endpoints,
             advertised: AdvertisedRouting::WhereItListens,
             small_appends: None,
@@ -82,7 +95,8 @@ impl NodeConfig {
     /// Parses the configuration again, as the release with these `rules` would.
     pub fn reparse_with(&self, rules: &Rules) -> Result<NodeConfig, ConfigError> {
         let server = self.server.reparse_with(rules)?;
-        let config = NodeConfig::new(server).with_advertised(self.advertised);
+        let config = Self::on_machine(server, self.machine_name.clone());
+        let config = config.with_advertised(self.advertised);
         Ok(config.with_small_appends(self.small_appends))
     }
 
@@ -119,7 +133,8 @@ impl NodeConfig {
             .flatten()
             .filter(is_controller);
         if self.advertised == AdvertisedRouting::AlsoMapped
-            && advertised.any(|listener| address_of(listener) == *address)
+            && advertised
+                .any(|listener| self.is_at(&address_of(listener, &self.machine_name), address))
         {
             return AddressMatch::Exact;
         }
@@ -131,7 +146,12 @@ impl NodeConfig {
         let voter = self.server.quorum_voter(self.server.node_id);
         let is_voter_address =
             voter.is_some_and(|voter| voter.host == *address.host && voter.port == address.port);
-        if is_voter_address || self.endpoints.iter().any(|(_, local)| local == address) {
+        if is_voter_address
+            || self
+                .endpoints
+                .iter()
+                .any(|(_, own)| self.is_at(own, address))
+        {
             AddressMatch::Exact
         } else if first.binds_all_interfaces() || listeners.any(Listener::binds_all_interfaces) {
             AddressMatch::AnyHostAtPort
@@ -139,30 +159,38 @@ impl NodeConfig {
             AddressMatch::OtherHostAtPort
         }
     }
+
+    /// Whether `address` is one of the node's own. Every machine is also `localhost`, so a voter set with that host finds only one.
+    fn is_at(&self, own: &Address, address: &Address) -> bool {
+        own == address
+            || own.port == address.port
+                && *own.host == *self.machine_name
+                && &*address.host == LOCALHOST
+    }
+
+    /// The endpoint that the node registers for a listener.
+    pub(crate) fn endpoint_of(&self, listener: Listener) -> quorum_controller::Endpoint {
+        quorum_controller::Endpoint {
+            port: port_of(&listener),
+            security_protocol: security_protocol_id(listener.security_protocol),
+            host: listener.host.unwrap_or_else(|| self.machine_name.clone()),
+            name: listener.name,
+        }
+    }
 }
 
-/// The host name of every simulated machine, which a listener without a host advertises.
-pub(crate) const DEFAULT_HOST: &str = "localhost";
+const LOCALHOST: &str = "localhost";
 
-fn address_of(listener: &Listener) -> Address {
-    Address::new(
-        listener.host.as_deref().unwrap_or(DEFAULT_HOST),
-        port_of(listener),
-    )
+/// Kafka replaces a missing host with the canonical name of the machine (`withWildcardHostnamesResolved` in
+/// `ListenerInfo` of 4.4.0, commit 1156b2752a).
+fn address_of(listener: &Listener, machine_name: &str) -> Address {
+    let host = listener.host.as_deref().unwrap_or(machine_name);
+    Address::new(host, port_of(listener))
 }
 
 /// Returns 0 for an invalid port, which is rejected at startup anyway.
 pub(crate) fn port_of(listener: &Listener) -> u16 {
     u16::try_from(listener.port).unwrap_or(0)
-}
-
-pub(crate) fn endpoint_of(listener: Listener) -> quorum_controller::Endpoint {
-    quorum_controller::Endpoint {
-        port: port_of(&listener),
-        security_protocol: security_protocol_id(listener.security_protocol),
-        host: listener.host.unwrap_or_else(|| DEFAULT_HOST.to_owned()),
-        name: listener.name,
-    }
 }
 
 /// The wire id of a security protocol (`4.4:clients/…/common/security/auth/SecurityProtocol.java`).

@@ -21,7 +21,6 @@ use releases::storage::BootstrapFile;
 use releases::{Rules, mutant};
 
 use crate::components::{Components, Listeners};
-use crate::config::endpoint_of;
 use crate::directories::{self, DirectoriesError, DirectoryRefusal};
 use crate::legacy_file::{DeletionState, log_has_records, zero_checkpoint_has_records};
 use crate::metadata::{Metadata, PublishedFeatures};
@@ -412,7 +411,10 @@ fn registration_config(
     RegistrationConfig {
         node_id: config.node_id(),
         incarnation_id,
-        endpoints: listeners.into_iter().map(endpoint_of).collect(),
+        endpoints: listeners
+            .into_iter()
+            .map(|listener| config.endpoint_of(listener))
+            .collect(),
         unstable_feature_versions: config.server().unstable_feature_versions,
         zk_migration_ready: false,
     }
@@ -458,7 +460,6 @@ mod tests {
     use releases::Release;
 
     use super::*;
-    use crate::config::DEFAULT_HOST;
 
     /// KAFKA-20380: a voter with a wildcard listener registers its machine's host name before the fix, and its voter address after it.
     #[test]
@@ -475,7 +476,7 @@ mod tests {
             ],
         );
         let config = NodeConfig::new(server.expect("a configuration"));
-        for (release, host) in [(Release::V4_2_0, DEFAULT_HOST), (Release::V4_2_1, "first")] {
+        for (release, host) in [(Release::V4_2_0, "machine-1"), (Release::V4_2_1, "first")] {
             let registration = registration_config(&config, &release.rules(), Uuid::ZERO);
             assert_eq!(registration.endpoints[0].host, host, "{release}");
         }

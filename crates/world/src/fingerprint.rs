@@ -94,6 +94,7 @@ impl Machine {
             threads_paused_until,
             listens_at,
             power_losses,
+            former_host,
             // Derived from the configuration, or already hashed as part of `process`.
             reparsed_config: _,
             partition_dir: _,
@@ -121,6 +122,7 @@ impl Machine {
             stopped_threads,
             pause_generation,
             starts,
+            former_host,
         ));
         hasher.add(&(
             resumed_as_leader,

@@ -88,6 +88,8 @@ pub struct Machine {
     pub(super) reparsed_config: Option<Arc<NodeConfig>>,
     /// The configuration and release rules of the last start. A scenario can change `config` and `rules` while the process runs.
     pub(super) startup_settings: (Arc<NodeConfig>, Arc<Rules>),
+    /// Its host in the `controller.quorum.voters` of an earlier configuration. That name still leads to the machine.
+    pub(super) former_host: Option<Arc<str>>,
     pub(super) partition_dir: Arc<str>,
     pub(super) rules: Arc<Rules>,
     pub(super) disk: SimDisk,
@@ -199,6 +201,7 @@ impl Machine {
     pub(super) fn new(id: NodeId, config: Arc<NodeConfig>, rules: Arc<Rules>) -> Self {
         Machine {
             reparsed_config: None,
+            former_host: None,
             startup_settings: (config.clone(), rules.clone()),
             id,
             partition_dir: partition_dir(&config),
@@ -246,6 +249,9 @@ impl Machine {
     }
 
     pub(super) fn set_config(&mut self, config: Arc<NodeConfig>) {
+        if let Some(voter) = self.config.server().quorum_voter(self.id) {
+            self.former_host = Some(voter.host.as_str().into());
+        }
         self.partition_dir = partition_dir(&config);
         self.config = config;
         self.reparsed_config = None;

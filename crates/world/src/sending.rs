@@ -237,7 +237,7 @@ impl World {
     }
 
     /// Resolves an address. Prefers a node configured with that exact address, then the node that the sender `expected` if it listens
-    /// on the port, and then the only node with a wildcard listener on the port.
+    /// on the port, and then a wildcard listener on the port: that of the machine that had this name as a voter, or the only one.
     pub fn node_at_address(&self, address: &Address, expected: Option<NodeId>) -> Option<NodeId> {
         let matching_nodes = |match_kind: AddressMatch| {
             self.machines()
@@ -266,9 +266,14 @@ impl World {
         {
             return Some(machine.id);
         }
+        let had_name = |id: &NodeId| {
+            let machine = self.machine(*id);
+            machine.is_some_and(|machine| machine.former_host.as_deref() == Some(&*address.host))
+        };
         let mut wildcard_matches = matching_nodes(AddressMatch::AnyHostAtPort);
-        wildcard_matches
+        let named = matching_nodes(AddressMatch::AnyHostAtPort).find(had_name);
+        named.or(wildcard_matches
             .next()
-            .filter(|_| wildcard_matches.next().is_none())
+            .filter(|_| wildcard_matches.next().is_none()))
     }
 }

@@ -71,7 +71,7 @@ pub(super) fn node_config(setup: &Setup, node: NodeId) -> Result<NodeConfig, Exc
     }
     // The Java harness passes a sorted map of the voters to the Raft client.
     server.quorum_voters.sort_by_key(|(id, _)| *id);
-    Ok(NodeConfig::new(server))
+    Ok(NodeConfig::on_localhost(server))
 }
 
 /// Formats a new disk with the release's storage tool. `replacements` is the number of times the node's directory was replaced.

@@ -17,7 +17,6 @@ use super::lifecycle::{BrokerState, HeartbeatStatus, Lifecycle};
 use super::log_dirs::LogDirs;
 use super::metadata_checks::{check_topic_configs, ignored_broker_configs};
 use super::replicas::IsrExpansions;
-use crate::config::endpoint_of;
 use crate::controller_channel::{ChannelAction, RequestChannel, Timeouts};
 use crate::{Channel, NodeConfig};
 
@@ -69,7 +68,7 @@ impl Broker {
             endpoints: server
                 .advertised_broker_listeners()
                 .cloned()
-                .map(endpoint_of)
+                .map(|listener| config.endpoint_of(listener))
                 .collect(),
             features: advertised_features(&rules, server.unstable_feature_versions),
             rack: None,

@@ -18,7 +18,6 @@ use super::driver::{
 use super::message_bridge::MessageBridge;
 use super::reported_state::{ReportedState, decode_image, termination_for};
 use super::stable_state::StableState;
-use crate::config::endpoint_of;
 use crate::{
     Callback, Destination, ExitReason, Lifecycle, Listener, NodeConfig, NodeStart, Payload,
     RaftEvent, RaftObserver, RequestId, Sender, StartError, StartRefusal, Termination, Thread,
@@ -105,7 +104,10 @@ impl ExternalNode {
             directories: server.all_directories(),
             raft_rng: rng.fork("raft").state(),
             versions: Api::all().filter_map(newest_version).collect(),
-            endpoints: listeners.into_iter().map(endpoint_of).collect(),
+            endpoints: listeners
+                .into_iter()
+                .map(|listener| config.endpoint_of(listener))
+                .collect(),
         };
         let (handle, outputs) = driver.start(&command, disk)?;
         let state = outputs.iter().find_map(|output| match output {

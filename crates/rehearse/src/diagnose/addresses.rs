@@ -9,10 +9,12 @@ use itertools::Itertools as _;
 use node::{AddressMatch, NodeConfig, NodeView};
 use raft::Address;
 use records::NodeId;
+use releases::config::UnadvertisedController;
 use world::Machine;
 
 use super::assumption::Assumption;
 use super::cause::Cause;
+use super::connections::is_loopback;
 use super::created_node::listeners_with_address;
 use super::directories::VOTERS;
 use super::facts::NodeFacts;
@@ -20,7 +22,7 @@ use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::Quorum;
 use crate::configs::all_listeners;
 use crate::lists::non_empty;
-use crate::plan::Edit;
+use crate::plan::{Edit, Plan, PlannedNode};
 
 type VoterAddressList = [(NodeId, Address)];
 
@@ -188,12 +190,28 @@ pub(super) fn before_start<'a>(
 /// The voters that a node without a leader cannot reach. Voters that are not in the input are skipped, because they may be running.
 pub(super) fn unreachable_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
     let voters = voter_addresses(node);
-    let wrong = voters
-        .iter()
-        .filter(|voter| has_wrong_address(quorum, voter));
-    wrong
-        .map(|voter| wrong_address_finding(quorum, &quorum.facts[&node.id()], &voters, voter))
-        .collect()
+    let findings = voters.iter().filter_map(|voter| {
+        if has_wrong_address(quorum, voter) {
+            let facts = &quorum.facts[&node.id()];
+            return Some(wrong_address_finding(quorum, facts, &voters, voter));
+        }
+        shared_address_finding(quorum, voter)
+    });
+    findings.collect()
+}
+
+/// Reports a voter whose address is its own, but leads to another node that has it too, as `localhost` does.
+fn shared_address_finding(
+    quorum: &Quorum<'_>,
+    (id, address): &(NodeId, Address),
+) -> Option<Finding> {
+    quorum.world.machine(*id)?;
+    let other = quorum.world.node_at_address(address, Some(*id));
+    let description = format!(
+        "the voter set has the address {address} for node {id}, which node {} has too: give each controller its own host in advertised.listeners",
+        other.filter(|other| other != id)?
+    );
+    Some(Finding::new(Cause::OtherAddress, description).about(*id))
 }
 
 fn has_wrong_address(quorum: &Quorum<'_>, voter: &(NodeId, Address)) -> bool {
@@ -240,8 +258,15 @@ pub(super) fn set_static_voters(
     voters: &[NodeId],
 ) -> Option<RecoveryProcedure> {
     let address = |id: &NodeId| {
-        let machine = quorum.world.machine(*id);
-        let configured = machine.and_then(|machine| machine.config().endpoints().iter().next());
+        // The name of a simulated machine must not appear in a procedure.
+        let server = quorum
+            .world
+            .machine(*id)
+            .map(|it| it.config().server().clone());
+        let config = server.map(NodeConfig::on_localhost);
+        let configured = config
+            .as_ref()
+            .and_then(|config| config.endpoints().iter().next());
         let listed = addresses.iter().find(|(voter, _)| voter == id);
         let address = configured
             .map(|(_, address)| address)
@@ -296,7 +321,7 @@ pub(super) fn controllers_advertising_hostname(quorum: &Quorum<'_>) -> Vec<NodeI
         let rule = machine.rules().config.unadvertised_controller;
         let listeners = server.effective_advertised_controller_listeners(rule);
         let voter = server.quorum_voter(machine.id());
-        rule == releases::config::UnadvertisedController::AtMachineName
+        rule == UnadvertisedController::AtMachineName
             && quorum.facts.len() > 1
             && voter
                 .is_some_and(|voter| !parse_ip(&voter.host).is_some_and(|host| host.is_loopback()))
@@ -310,6 +335,29 @@ pub(super) fn controllers_advertising_hostname(quorum: &Quorum<'_>) -> Vec<NodeI
         .filter(is_affected)
         .map(Machine::id)
         .collect()
+}
+
+/// Assumes that the names resolve which controllers begin to advertise once a step has removed their `controller.quorum.voters`.
+pub(super) fn new_machine_names(plan: &Plan, containers: &[NodeId]) -> Option<Assumption> {
+    let has_host = |config: &NodeConfig| {
+        let rule = UnadvertisedController::AtItsVoterAddress;
+        let listeners = config
+            .server()
+            .effective_advertised_controller_listeners(rule);
+        listeners.first().is_none_or(|first| first.host.is_some())
+    };
+    let affected = plan.controllers().filter(|node| {
+        let voter = node.server().quorum_voter(node.id());
+        voter.is_some_and(|voter| !is_loopback(&voter.host))
+            && !containers.contains(&node.id())
+            && plan.starts(node).any(|(config, _)| !has_host(config))
+    });
+    let nodes = non_empty(affected.map(PlannedNode::id))?;
+    let count = plan.controllers().count();
+    (plan.nodes.len() > 1).then_some(Assumption::VoterNames {
+        decides_leader: count > 1 && count - nodes.len() <= count / 2,
+        nodes,
+    })
 }
 
 /// The maximum number of hosts in a headline. The description lists all of them.

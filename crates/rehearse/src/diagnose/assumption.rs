@@ -25,6 +25,13 @@ pub enum Assumption {
         nodes: Vec<NodeId>,
         release: Release,
     },
+    /// The other nodes can resolve the names of these controllers' machines, which a step puts into the voter set.
+    #[non_exhaustive]
+    VoterNames {
+        nodes: Vec<NodeId>,
+        /// Whether no leader can be elected without these voters.
+        decides_leader: bool,
+    },
     /// The parts of the deployment that are not simulated, such as a custom command, do not keep a node from working.
     #[non_exhaustive]
     Deployment {
@@ -77,7 +84,7 @@ impl Assumption {
     pub fn name(&self) -> &'static str {
         Self::NAMES[match self {
             Self::VoterAddresses { .. } | Self::Aliases { .. } => 0,
-            Self::MachineNames { .. } => 1,
+            Self::MachineNames { .. } | Self::VoterNames { .. } => 1,
             Self::Deployment { .. } => 2,
             Self::BrokerAddresses { .. } => 3,
             Self::LowLimits { .. } => 4,
@@ -108,6 +115,7 @@ impl Assumption {
     pub fn is_needed_for_quorum(&self) -> bool {
         match self {
             Self::VoterAddresses { decides_leader, .. }
+            | Self::VoterNames { decides_leader, .. }
             | Self::Deployment { decides_leader, .. } => *decides_leader,
             Self::LowLimits { .. } | Self::PrincipalsOfNewCluster => true,
             // A cluster with a log has elected leaders with its principals.
@@ -158,6 +166,11 @@ impl fmt::Display for Assumption {
             } => write!(
                 f,
                 "all nodes can resolve the machine names of {}, which {release} advertises instead of the voter addresses (KAFKA-20380)",
+                nodes(ids)
+            ),
+            Self::VoterNames { nodes: ids, .. } => write!(
+                f,
+                "all nodes can resolve the machine names of {}, which the voter set gets without controller.quorum.voters (a host in advertised.listeners avoids that)",
                 nodes(ids)
             ),
             Self::Deployment { what, .. } => {

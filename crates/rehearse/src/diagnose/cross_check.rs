@@ -77,6 +77,7 @@ impl CrossCheck {
                 release,
             });
         }
+        assumptions.extend(addresses::new_machine_names(plan, containers));
         assumptions.extend(low_limits_assumption(plan));
         assumptions.extend(super::configuration::principals_assumption(plan, inventory));
         assumptions.extend(plan.aliases.first().map(|_| Assumption::Aliases {

@@ -18,7 +18,7 @@ const TERMS: &[(Kind, &str, &str)] = &[
     (Kind::Term, "hazard", KNOWN_BUG),
     (Kind::RealNodeBug, "standby-refuses-deletion", "A lagging standby responds to the deletion of an existing topic with UNKNOWN_TOPIC_OR_PARTITION."),
     (Kind::Assumption, "voter-addresses", "A voter is reached at a stored, configured or advertised address that its listener does not have, such as an alias among the bootstrap servers."),
-    (Kind::Assumption, "machine-names", "The nodes can resolve the machine names that KAFKA-20380 makes controllers advertise."),
+    (Kind::Assumption, "machine-names", "The nodes can resolve the machine names that controllers advertise if their listeners have no host: in a dynamic quorum, or with KAFKA-20380."),
     (Kind::Assumption, "deployment", "The parts that kraftsim cannot check do no harm, such as a container's custom command or an unset variable."),
     (Kind::Assumption, "broker-addresses", "Other brokers reach a broker at its advertised address, although that is a loopback address or not its listener's."),
     (Kind::Assumption, "low-limits", "An unusually low limit that the simulation does not apply, such as `max.connections`, still lets the nodes start."),
