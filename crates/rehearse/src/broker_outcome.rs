@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use config::ProcessRole;
+use determinism::Time;
 use engine::describe::counted;
 use engine::run::{PartitionStates, Run};
 use node::NodeView;
@@ -116,20 +117,32 @@ fn availability(unavailable: &UnavailablePartitions) -> Availability {
 pub(crate) struct BrokerMonitor {
     at_last_phase_end: UnavailablePartitions,
     during: UnavailablePartitions,
+    /// The brokers that were out of service after the latest event, and whether a failover was possible.
+    last_seen: (Vec<NodeId>, bool),
+    /// What has become unavailable at this time. It counts once time has passed, because a fault of length zero is no outage.
+    pending: Option<(Time, UnavailablePartitions)>,
     warnings: BTreeSet<(NodeId, String)>,
     pub(crate) implied_roll: Option<(Release, BTreeSet<OldBroker>)>,
     pub(crate) offline_with_isr: BTreeSet<String>,
 }
 
 impl BrokerMonitor {
-    /// Records the unavailable partitions after the nodes `ids` have stopped.
-    pub(crate) fn record_outage(&mut self, run: &Run, ids: &[NodeId], has_quorum: bool) {
-        let is_broker = |id: &NodeId| {
-            let machine = run.world().machine(*id);
-            machine.is_none_or(|machine| machine.has_role(ProcessRole::Broker))
+    /// Records the unavailable partitions after an event. A cluster can have very many, so they are visited only when a broker or the
+    /// quorum goes out of service or returns. Whatever else takes a replica out of its ISR lasts until the end of the phase.
+    pub(crate) fn observe(&mut self, run: &Run, can_fail_over: bool) {
+        if let Some((_, unavailable)) = self.pending.take_if(|(at, _)| *at < run.now()) {
+            for (partition, is_offline) in unavailable {
+                *self.during.entry(partition).or_default() |= is_offline;
+            }
+        }
+        let Some(node) = with_newest_image(run) else {
+            return;
         };
-        if ids.iter().any(is_broker) {
-            add_unavailable(run, has_quorum, &mut self.during);
+        let state = (out_of_service(run, node), can_fail_over);
+        if state != self.last_seen {
+            let mut unavailable = UnavailablePartitions::new();
+            add_unavailable(run, node, &state.0, can_fail_over, &mut unavailable);
+            (self.last_seen, self.pending) = (state, Some((run.now(), unavailable)));
         }
     }
 
@@ -142,7 +155,11 @@ impl BrokerMonitor {
                 .is_none_or(|was_offline| *is_offline && !was_offline)
         });
         self.at_last_phase_end.clear();
-        let under_replicated = add_unavailable(run, true, &mut self.at_last_phase_end);
+        let under_replicated = best_informed(run).map_or(0, |node| {
+            let is_down = |id: &NodeId| run.brokers().all(|broker| broker.id() != *id);
+            let down: Vec<NodeId> = registered_brokers(run).filter(is_down).collect();
+            add_unavailable(run, node, &down, true, &mut self.at_last_phase_end)
+        });
         let fenced = run
             .brokers()
             .filter_map(|broker| Some((broker.id(), describe_fencing(run, broker)?)));
@@ -224,22 +241,45 @@ fn registered_brokers(run: &Run) -> impl Iterator<Item = NodeId> {
     node.flat_map(|node| broker_ids(node.image()))
 }
 
-/// Adds the unavailable partitions to `unavailable`, and returns the number of under-replicated partitions.
+/// The node that has loaded the most metadata. That need not be the active controller, which can be paused or cut off.
+fn with_newest_image(run: &Run) -> Option<NodeView<'_>> {
+    let processes = run.world().machines().filter_map(Machine::last_process);
+    let loaded = processes.filter(|node| node.has_loaded());
+    loaded.max_by_key(|node| (node.loader().map(|loader| loader.offset), node.is_active()))
+}
+
+/// The registered brokers that are fenced, down, not yet back, paused, or cut off from all other nodes.
+fn out_of_service(run: &Run, node: NodeView<'_>) -> Vec<NodeId> {
+    let (world, cluster) = (run.world(), node.image().cluster());
+    // A sole broker needs no link until its session expires.
+    let is_isolated = |id| {
+        let mut others = world.machines().filter(|other| other.id() != id);
+        others.all(|other| run.is_cut_between(id, other.id()))
+            && machines_with(world, ProcessRole::Broker).count() > 1
+    };
+    let serving = run.brokers().filter(|broker| {
+        let (id, machine) = (broker.id(), world.machine(broker.id()));
+        let record = cluster.broker(id);
+        record.is_some_and(|record| !record.fenced && record.incarnation_id == broker.incarnation())
+            && machine.is_none_or(|machine| !machine.is_paused() && !is_isolated(id))
+    });
+    let serving: Vec<NodeId> = serving.map(node::Broker::id).collect();
+    let registered = broker_ids(node.image());
+    registered.filter(|id| !serving.contains(id)).collect()
+}
+
+/// Adds the unavailable partitions in the image of `node` to `unavailable`, and returns the number of under-replicated partitions.
 /// Without `can_fail_over`, a partition whose leader is down is offline.
 fn add_unavailable(
     run: &Run,
+    node: NodeView<'_>,
+    down: &[NodeId],
     can_fail_over: bool,
     unavailable: &mut UnavailablePartitions,
 ) -> usize {
-    let Some(node) = best_informed(run) else {
-        return 0;
-    };
-    let down: Vec<NodeId> = registered_brokers(run)
-        .filter(|id| run.brokers().all(|broker| broker.id() != *id))
-        .collect();
     let mut under_replicated = 0;
     // This visits only the partitions that lack a replica or a leader.
-    PartitionStates::of_process(run, node).visit(&down, |topic, number, state| {
+    PartitionStates::of_process(run, node).visit(down, |topic, number, state| {
         under_replicated += 1;
         let leader = || partition_in(node, topic, number).map(|record| record.leader);
         let is_offline = state == PartitionState::Offline

@@ -181,7 +181,6 @@ impl PlanRunner<'_> {
         *action.nodes_mut() = Nodes::from_ids(ids.to_vec());
         self.act_now(action);
         self.run_until(self.plan.wait_limit(), |run| run.active().is_some());
-        self.record_outage(ids);
         self.stopped.extend(ids);
     }
 

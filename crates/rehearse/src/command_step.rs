@@ -120,13 +120,14 @@ impl Step {
         !matches!(self, Step::Command(step) if step.outcome != ExpectedOutcome::Effect)
     }
 
-    /// Whether the step takes down a process that runs.
+    /// Whether the step takes down a process that runs, or pauses it.
     pub(crate) fn stops_nodes(&self) -> bool {
         let stops = |command: &Command| {
             halted_by(command).is_some()
                 || matches!(
                     command,
                     Command::Timing(Timing::Roll(_) | Timing::Restart(..))
+                        | Command::Action(Action::Process(ProcessAction::Pause(..)))
                 )
         };
         self.commands().iter().any(stops)

@@ -46,6 +46,14 @@ impl fmt::Display for MissingEffect {
 }
 
 impl MissingEffect {
+    /// The node that must work for the effect, if there is one.
+    pub(crate) fn node(&self) -> Option<NodeId> {
+        match self {
+            Self::Release(id, _) | Self::Configuration(id) | Self::NotVoter(id) => Some(*id),
+            _ => None,
+        }
+    }
+
     /// What to change in the plan, or `None` if the cause is unknown.
     pub(crate) fn remedy(&self) -> Option<String> {
         Some(match self {

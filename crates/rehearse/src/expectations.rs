@@ -1,10 +1,18 @@
 //! The lines of a path that have failed, and the `never` lines that still can.
 
-use engine::run::{Run, Truth};
-use scenario::{Command, Condition, without_secrets};
+use std::collections::{BTreeMap, BTreeSet};
 
-/// A line that has not done or found what it says.
-#[derive(Clone, Debug, PartialEq, Eq)]
+use engine::describe::counted;
+use engine::run::{Run, Truth};
+use itertools::Itertools as _;
+use scenario::{Command, Condition, duration, without_secrets};
+
+use crate::lists::grouped;
+
+const MAX_LISTED_REASONS: usize = 4;
+
+/// A line that has not done or found what it says. Two failures of a line are equal, whatever each has measured.
+#[derive(Clone, Debug, Eq)]
 #[non_exhaustive]
 pub struct FailedLine {
     /// The command, without secrets.
@@ -12,10 +20,39 @@ pub struct FailedLine {
     pub why: String,
 }
 
+impl PartialEq for FailedLine {
+    fn eq(&self, other: &Self) -> bool {
+        self.line == other.line
+    }
+}
+
 impl FailedLine {
     pub(crate) fn new(command: &Command, why: String) -> Self {
         let line = without_secrets(&command.to_string());
         FailedLine { line, why }
+    }
+}
+
+/// The reasons for which a line has failed in several runs, as one text. Reasons that differ only in a time become one with its range.
+pub(crate) fn joined_reasons(reasons: &BTreeSet<String>) -> String {
+    let by_wording: BTreeMap<_, BTreeSet<_>> = grouped(reasons.iter().map(|reason| {
+        let mut words = reason.split([' ', ',', ';']).rev();
+        let time = words.find_map(|word| Some((duration::parse(word).ok()?, word)));
+        let wording = time.and_then(|(_, word)| reason.rsplit_once(word));
+        (wording.unwrap_or((reason.as_str(), "")), time)
+    }));
+    let mut texts = by_wording.iter().map(|((before, after), times)| {
+        let ends = [times.first(), times.last()]
+            .into_iter()
+            .flatten()
+            .flatten();
+        let range = ends.map(|(_, word)| word).dedup().join(" to ");
+        format!("{before}{range}{after}")
+    });
+    let listed = texts.by_ref().take(MAX_LISTED_REASONS).join("; or ");
+    match texts.count() {
+        0 => listed,
+        rest => format!("{listed}; or {}", counted(rest as u64, "other reason")),
     }
 }
 
@@ -41,11 +78,6 @@ impl Expectations {
             condition: condition.clone(),
             was_known: false,
         });
-    }
-
-    /// Whether [`Self::observe`] must see every event.
-    pub(crate) fn is_watching(&self) -> bool {
-        !self.nevers.is_empty()
     }
 
     pub(crate) fn observe(&mut self, run: &Run) {

@@ -88,15 +88,12 @@ impl Host for StepHost<'_, '_> {
     ) -> Result<bool, Infallible> {
         Ok(match purpose {
             Purpose::Settling => self.runner.settle(),
-            Purpose::Response if !self.runner.expectations.is_watching() => (self.runner.cluster)
-                .wait(condition.clone(), timeout, None)
-                .is_some(),
             _ => self.runner.run_until(timeout, |run| run.holds(condition)),
         })
     }
 
     fn sleep(&mut self, length: Time) -> Result<(), Infallible> {
-        self.runner.cluster.run_for(length);
+        self.runner.run_until(length, |_| false);
         Ok(())
     }
 
@@ -128,7 +125,6 @@ impl Host for StepHost<'_, '_> {
                     runner.cluster.director.disable_restart(*id);
                 }
             }
-            Moment::AfterStop(ids) => runner.record_outage(ids),
             Moment::WhileDown(id) => runner.apply_changes(id, self.changes),
             Moment::BeforeReformat(id) => runner.replication.record_wipe(id),
         }

@@ -32,6 +32,7 @@ mod plan_runner;
 pub mod planning;
 mod preamble;
 mod quiet;
+mod quorum_outage;
 pub mod recovery;
 mod rollback;
 mod run;

@@ -133,11 +133,7 @@ impl PlanRunner<'_> {
     fn stop_registered_broker(&mut self, id: NodeId) -> bool {
         let is_down = |run: &Run| !run.registered_brokers()[&id].is_up();
         self.cluster.act(ClientAction::StopBroker(id));
-        if !self.run_until(STOP_TIMEOUT, is_down) {
-            return false;
-        }
-        self.record_outage(&[id]);
-        true
+        self.run_until(STOP_TIMEOUT, is_down)
     }
 
     /// Upgrades the brokers that are not given, and lack the level that the step requests, to the active controller's release. The user

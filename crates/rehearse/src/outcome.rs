@@ -1,6 +1,6 @@
 //! The results of a rehearsal, as plain values to print or compare.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
 use engine::observer::ResponseCode;
@@ -30,6 +30,8 @@ pub struct Rehearsal {
     pub script: Vec<Command>,
     /// Every violation, in order, once for each invariant and symptom.
     pub violations: Vec<Violation>,
+    /// The known bugs that cause each violation. It is filled only if the user has accepted a bug.
+    pub causes: BTreeSet<Vec<&'static str>>,
     /// The determinism hash of all phases.
     pub hash: u64,
     /// A hash of the events and the resulting states alone.

@@ -20,11 +20,12 @@ use super::facts::quorum_needs;
 use super::loss::LogsByNode;
 use super::messages::Replication;
 use super::plan::{
-    CrashPoint, NodeChanges, PhaseFault, Plan, RollOrder, StartEvent, StartOrder, Step,
-    update_request,
+    CrashPoint, NodeChanges, PhaseFault, Plan, PlannedNode, RollOrder, StartEvent, StartOrder,
+    Step, update_request,
 };
 use super::preamble;
 use super::quiet::Instability;
+use super::quorum_outage::QuorumMonitor;
 
 /// The longest time between the first node's start and the last node's, if the order is random.
 const START_SPREAD: Time = Time::from_secs(3);
@@ -43,6 +44,9 @@ pub(super) struct PlanRunner<'a> {
     pub(super) has_late_voter: bool,
     /// The nodes whose shutdown in this phase left the quorum without a majority.
     pub(super) no_quorum_without: BTreeSet<NodeId>,
+    /// Whether a phase has ended with an active controller. The outages before that belong to the first start.
+    pub(super) has_started: bool,
+    pub(super) quorum: QuorumMonitor,
     pub(super) brokers: BrokerMonitor,
     pub(super) replication: Replication,
     /// Brokers that are registered in the metadata, but must never be started from their registrations.
@@ -99,6 +103,8 @@ impl<'a> PlanRunner<'a> {
             instability: None,
             has_late_voter: false,
             no_quorum_without: BTreeSet::new(),
+            has_started: false,
+            quorum: QuorumMonitor::default(),
             brokers: BrokerMonitor::default(),
             replication: Replication::default(),
             abandoned_brokers: Vec::new(),
@@ -144,10 +150,17 @@ impl<'a> PlanRunner<'a> {
     }
 
     /// Runs the simulation, including partition replication, until a condition holds. Returns `false` on a timeout.
+    ///
+    /// All time passes here, so that the requirements and the `never` lines see every event.
     pub(super) fn run_until(&mut self, within: Time, mut until: impl FnMut(&Run) -> bool) -> bool {
+        let failover = self.plan.wait_limit();
         self.cluster.run_until(within, |run| {
             self.replication.observe(run);
             self.expectations.observe(run);
+            if self.has_started {
+                self.quorum.observe(run, failover);
+                self.brokers.observe(run, self.quorum.is_in_service());
+            }
             until(run)
         })
     }
@@ -161,7 +174,24 @@ impl<'a> PlanRunner<'a> {
             Some(step) => self.execute_step(step),
         }
         let is_timed = matches!((step, next), (Some(step), Some(next)) if step.is_timed(next));
-        is_timed && self.is_under_fault() || self.settle()
+        let has_settled = is_timed && self.is_under_fault()
+            || next.is_some() && self.awaits_controllers() && !self.runs_controller()
+            || self.settle();
+        self.has_started |= self.run().active().is_some();
+        has_settled
+    }
+
+    /// Whether the path starts all controllers itself, and has not yet started enough of them for a first leader.
+    pub(super) fn awaits_controllers(&self) -> bool {
+        let later = self.plan.joins_later();
+        let ids = || self.plan.controllers().map(PlannedNode::id);
+        self.run().observer().activations().is_empty()
+            && ids().all(|id| later.contains(&id))
+            && ids().any(|id| self.cluster.machine(id).starts() == 0)
+    }
+
+    fn runs_controller(&self) -> bool {
+        self.run().processes().any(|node| node.has_controller())
     }
 
     fn first_start(&mut self) {
@@ -191,13 +221,6 @@ impl<'a> PlanRunner<'a> {
         if quorum_needs(self.run(), ids) {
             self.no_quorum_without.extend(ids);
         }
-    }
-
-    /// Records the unavailable partitions after the nodes `ids` have stopped.
-    pub(super) fn record_outage(&mut self, ids: &[NodeId]) {
-        let has_quorum = !ids.iter().any(|id| self.no_quorum_without.contains(id));
-        self.brokers
-            .record_outage(&self.cluster.run, ids, has_quorum);
     }
 
     /// Starts the nodes, and waits until a controller is active.
@@ -375,7 +398,6 @@ impl<'a> PlanRunner<'a> {
         self.cluster.crash_without_restart(id);
         let has_leader = |run: &Run| !run.is_up(id) && run.active().is_some();
         self.run_until(self.plan.wait_limit(), has_leader);
-        self.record_outage(&[id]);
         self.start(&[id]);
     }
 

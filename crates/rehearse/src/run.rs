@@ -1,5 +1,6 @@
 //! Runs a plan and records the outcome of each phase.
 
+use std::collections::BTreeSet;
 use std::mem::take;
 
 use determinism::Time;
@@ -24,6 +25,7 @@ use super::outcome::{
 };
 use super::plan::{PhaseFault, Plan, RollbackCheck, Step, update_request};
 use super::plan_runner::PlanRunner;
+use super::quiet::Instability;
 use super::rollback::{PastReleases, rollbacks};
 use super::tools;
 
@@ -91,6 +93,7 @@ pub(crate) fn run_phases(
         crash: plan.crash,
         phases,
         violations: check_summary.violations().to_vec(),
+        causes: BTreeSet::new(),
         hash: runner.run().hash_with(&check_summary),
         check_summary,
         events_hash: runner.cluster.run.world().hash(),
@@ -193,12 +196,17 @@ fn run_phase(
         leftovers: runner.leftovers(step),
         failed_lines: take(&mut runner.expectations.failed),
         is_under_fault: !is_last && runner.is_under_fault(),
+        awaits_controllers: !is_last && runner.awaits_controllers(),
+        quorum_outage: runner.quorum.end_phase(&runner.cluster.run),
         weaker_durability: auditor.weaker_durability(runner.run(), phase),
         messages: runner.replication.compare(&runner.cluster.run),
         ..auditor.compare(runner.run(), &runner.replication, &mut outcome.losses)
     };
     if phase == 0 && operator.is_none() {
         defer_exits(runner.plan, &mut outcome);
+    } else if phase > 0 {
+        let lost = auditor.entities_in(&outcome.losses, &before.logs, runner.run());
+        outcome.audit.missing.extend(lost);
     }
     auditor.add_unverified_folders(&mut outcome.audit.messages);
     add_findings(runner, &mut outcome);
@@ -252,10 +260,13 @@ fn add_findings(runner: &mut PlanRunner<'_>, outcome: &mut PhaseOutcome) {
         outcome.findings = timeouts_without_leader(world);
     }
     if let Some(instability) = instability {
-        // A node that is down, or a finding, explains already why the cluster has not settled.
+        // A node that is down, or a finding, explains already why the cluster has not settled. But an exit, which the user may
+        // accept, does not explain why the other nodes keep changing their leader.
+        let is_beside_exit = instability == Instability::LeaderChanges
+            && outcome.nodes.values().any(NodeOutcome::is_down);
         let is_explained = outcome.leader.is_none()
-            || outcome.unhealthy().next().is_some()
-            || !outcome.findings.is_empty();
+            || !is_beside_exit
+                && (outcome.unhealthy().next().is_some() || !outcome.findings.is_empty());
         outcome.audit.instability = (!is_explained).then_some(instability);
         outcome.findings.extend(short_fetch_timeout(world));
     }

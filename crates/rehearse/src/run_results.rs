@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use records::NodeId;
 
 use super::config_override::Overrides;
+use super::expectations::FailedLine;
 use super::inventory::RunAudit;
 use super::loss::Loss;
 use super::outcome::{PhaseOutcome, Rehearsal};
@@ -20,6 +21,8 @@ pub struct RunResults {
     pub losses: Vec<Loss>,
     /// For each phase, the number of runs that ended it with each node as the active controller; the key `None` means no controller.
     pub active: Vec<BTreeMap<Option<NodeId>, usize>>,
+    /// Why a line has failed in any run, by the phase and the line.
+    pub(crate) reasons: BTreeMap<(usize, String), BTreeSet<String>>,
     /// What is assumed about the state of the copied nodes, unless further runs have shown that it does not matter.
     pub(crate) deciding_state: Option<crate::diagnose::Assumption>,
     /// The injected bugs and rules on which no run depends.
@@ -65,6 +68,11 @@ impl RunResults {
         for loss in rehearsal.phases.iter().flat_map(|phase| &phase.losses) {
             if !self.losses.contains(loss) {
                 self.losses.push(loss.clone());
+            }
+        }
+        for (index, phase) in rehearsal.phases.iter().enumerate() {
+            for FailedLine { line, why } in phase.audit.failed_lines.clone() {
+                self.reasons.entry((index, line)).or_default().insert(why);
             }
         }
         self.active.resize(rehearsal.phases.len(), BTreeMap::new());
@@ -137,7 +145,8 @@ fn have_same_outcome(run: &Rehearsal, other: &Rehearsal) -> bool {
             .collect()
     };
     let phases = run.phases.iter().map(signature);
-    phases.eq(other.phases.iter().map(signature)) && symptoms(run) == symptoms(other)
+    phases.eq(other.phases.iter().map(signature))
+        && (symptoms(run), &run.causes) == (symptoms(other), &other.causes)
 }
 
 /// The values of a phase that two runs with the same outcome share.

@@ -13,7 +13,7 @@ use crate::plan_runner::PlanRunner;
 use crate::recovery::{Runner, Sequential};
 use crate::run::{first_leader, rehearse_against};
 use crate::run_results::{RunGroup, RunKey, RunResults};
-use crate::verdict::{Inputs, Problem, ProblemKind, Requirement, Verdict};
+use crate::verdict::{Causes, Inputs, Problem, ProblemKind, Requirement, Verdict};
 
 /// The number of seeds, unless the user asks for another.
 pub const DEFAULT_SEEDS: u64 = 32;
@@ -182,7 +182,8 @@ impl Runs {
                 rollback_check: rollback,
                 ..plan.clone()
             };
-            let run = rehearse_against(&plan, inputs.inventory());
+            let mut run = rehearse_against(&plan, inputs.inventory());
+            run.causes = Causes::if_any_accepted(inputs, &plan, &run);
             workers.run_ended();
             run
         };

@@ -457,7 +457,6 @@ impl Host for Operator<'_> {
                     self.cluster.director.disable_restart(*id);
                 }
             }
-            Moment::AfterStop(_) => {}
             Moment::WhileDown(_) => {
                 // Check that a quorum of three or more is writable while this node is down. Sometimes skip that, to cover quick restarts.
                 if self.goal.voters.len() >= 3 && self.rng.chance(2, 3) {

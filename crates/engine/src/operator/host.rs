@@ -63,8 +63,6 @@ pub enum Moment<'a> {
     BeforeRestart(NodeId),
     /// These nodes are about to be stopped, if they run.
     BeforeStop(&'a [NodeId]),
-    /// These nodes were running, and have been stopped.
-    AfterStop(&'a [NodeId]),
     /// A roll has stopped this node, and is about to start it.
     WhileDown(NodeId),
     /// This node is down, and its disk is about to be erased.

@@ -63,9 +63,6 @@ impl<H: Host> Operator<'_, H> {
             let timeout = self.host.run().after_starts(self.pacing.shutdown_timeout);
             self.host.wait(&down, timeout, Purpose::Shutdown)?;
         }
-        if !running.is_empty() {
-            self.host.reach(Moment::AfterStop(&running))?;
-        }
         Ok(running)
     }
 

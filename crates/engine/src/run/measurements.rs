@@ -31,7 +31,7 @@ pub(super) struct Availability {
     /// The outages that have ended.
     pub(super) measured: Measurements,
     pub(super) ignores_outages: bool,
-    outage_since: Option<Time>,
+    pub(super) outage_since: Option<Time>,
     pub(super) journal_length: usize,
     /// Whether `writable` can change without an entry in the journal.
     pub(super) needs_every_event: bool,

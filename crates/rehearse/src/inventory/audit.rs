@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use engine::observer::LogBatches;
 use engine::run::Run;
 use node::ExitReason;
 use records::NodeId;
@@ -10,7 +11,7 @@ use scenario::action::ClientAction;
 use world::Machine;
 
 use super::comparison::{compare_with_leader, lost_span};
-use super::contents::Lookup;
+use super::contents::{Contents, Lookup};
 use super::min_isr::min_isr_broker;
 use super::requested::{changes, is_lasting};
 use super::{Entity, Folder, Inventory, LogStatus};
@@ -27,6 +28,7 @@ use crate::plan::{Plan, Step};
 /// The data loss and unavailability that a phase (the first start, or one step of a plan) causes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct Audit {
     /// Whether an active controller had loaded its metadata. If not, an empty `missing` does not rule out a loss.
     pub is_compared: bool,
@@ -60,6 +62,9 @@ pub struct Audit {
     pub(crate) failed_lines: Vec<FailedLine>,
     /// Whether a fault of the path is in force, and a later step can end it.
     pub(crate) is_under_fault: bool,
+    /// Whether later steps have yet to start the controllers that the first leader needs.
+    pub(crate) awaits_controllers: bool,
+    pub(crate) quorum_outage: Option<crate::quorum_outage::QuorumOutage>,
 }
 
 /// Compares the phases of one run with the inventory, and reports each loss once.
@@ -174,6 +179,27 @@ impl<'a> Auditor<'a> {
             overrides: self.overrides.end_phase(run, leader),
             ..Audit::default()
         }
+    }
+
+    /// The entities in lost records that the active controller lacks. The inventory has none of those that the steps have written.
+    pub(crate) fn entities_in(&self, losses: &[Loss], logs: &LogsByNode, run: &Run) -> Vec<Entity> {
+        let leader = run.active_process().filter(|leader| leader.has_loaded());
+        let Some(leader) = leader.filter(|_| !losses.is_empty()) else {
+            return Vec::new();
+        };
+        let mut contents = Contents::default();
+        for loss in losses {
+            let log = loss.held_by.first().and_then(|id| logs.get(id));
+            let batches = log.into_iter().flat_map(LogBatches::without_no_ops);
+            for batch in batches.filter(|batch| batch.last_offset() >= loss.offsets.0) {
+                contents.replay(batch.base_offset(), std::slice::from_ref(batch));
+            }
+        }
+        let lookup = Lookup::of(leader.image());
+        let written = contents.expected(0, self.plan.clock_ms);
+        written
+            .filter_map(|(entity, expected)| lookup.missing(&entity, &expected))
+            .collect()
     }
 
     /// The settings that the step of this phase has weakened. The side effects of a feature update are among the [`Overrides`].

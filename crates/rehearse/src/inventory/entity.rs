@@ -146,7 +146,8 @@ impl Serialize for Entity {
     }
 }
 
-const MAX_LISTED: usize = 6;
+/// A report of a loss names this many of each kind. A lost disk can hold a hundred thousand partitions, which only `--json` lists.
+pub(crate) const MAX_NAMED_LOSSES: usize = 200;
 
 /// Summarizes entities by kind, for example `topic orders; 3 ACLs; the SCRAM user alice`.
 pub fn entity_list(entities: &BTreeSet<Entity>) -> String {
@@ -158,8 +159,11 @@ pub fn entity_list(entities: &BTreeSet<Entity>) -> String {
             (Entity::Acl(_), 1) => format!("1 {singular}"),
             (Entity::Acl(_), count) => format!("{count} {plural}"),
             (only, 1) => only.to_string(),
-            (_, count @ ..=MAX_LISTED) => format!("{count} {plural} ({})", names.join(", ")),
-            (_, count) => format!("{count} {plural} ({}, …)", names[..MAX_LISTED].join(", ")),
+            (_, count @ ..=MAX_NAMED_LOSSES) => format!("{count} {plural} ({})", names.join(", ")),
+            (_, count) => {
+                let first = names[..MAX_NAMED_LOSSES].join(", ");
+                format!("{count} {plural} ({first}, and the others in --json)")
+            }
         }
     });
     kinds.join("; ")

@@ -44,6 +44,7 @@ pub(super) use self::audit::{Auditor, losses};
 pub(crate) use self::comparison::{LogStatus, RunAudit, Uncertainty, UncommittedBatches};
 use self::comparison::{image_status, log_status};
 use self::contents::{Contents, Expectation};
+pub(crate) use self::entity::MAX_NAMED_LOSSES;
 pub use self::entity::{Entity, entity_list};
 use self::folders::Folder;
 use self::history::History;

@@ -16,8 +16,8 @@ const NAMES: &str = "all-logs-torn assumption blocking-registration broker-error
     dynamic-quorum entry-point-exits fenced-brokers harmful-start ignored-property leftover-registration loss majority-behind \
     messages-lost messages-possibly-lost min-isr-raised missing-log-end no-broker no-controller no-effect no-metadata-version \
     no-volume nodes-down not-compared offline-now old-brokers partitions-stay-unavailable partitions-unavailable possible-loss \
-    quorum-unavailable refused removed-configs replaced-container roll-stopped stranded-partitions torn-tail unknown-logs unstable \
-    voter-not-given";
+    quorum-unavailable refused removed-configs replaced-container roll-stopped stranded-partitions torn-tail unknown-logs \
+    unknown-replicas unstable voter-not-given";
 
 pub(super) fn warning_name(cause: Cause) -> String {
     format!("{}-warning", cause.name())
@@ -89,6 +89,10 @@ impl Accepted {
     /// Whether `all` was among the names.
     pub fn has_all_bugs(&self) -> bool {
         self.has_all_bugs
+    }
+
+    pub(super) fn has_bugs(&self) -> bool {
+        self.has_all_bugs || !self.bugs.is_empty()
     }
 
     /// Whether a known bug fails the runs of `plan`.

@@ -16,22 +16,22 @@ impl Kind {
     pub fn prevents_verdict(&self) -> bool {
         match self {
             Self::Assumption(assumption) => assumption.decides_answer(),
-            kind => matches!(kind, Self::UnusedChange(_) | Self::NothingToCheck(_)),
+            Self::UnusedChange(_) | Self::NothingToCheck(_) | Self::UnknownVersion(_) => true,
+            _ => self.is_unsettled_loss(),
         }
     }
 
-    fn doubt(&self) -> Option<Doubt> {
-        match self {
-            Self::UnusedChange(id) => Some(Doubt::NoEffect(id.clone())),
-            Self::NothingToCheck(requirement) => Some(Doubt::Open(requirement.nothing_to_check())),
-            _ if self.prevents_verdict() => Some(Doubt::Open(self.details().concat())),
-            _ => None,
-        }
+    /// Whether the files suggest a loss, and cannot settle it. There is no verdict until the user accepts that.
+    pub fn is_unsettled_loss(&self) -> bool {
+        matches!(self, Self::UnknownLogs(_) | Self::UnknownReplicas(_))
     }
 
     /// Whether not even a failure answers the user's question. Other assumptions favour the cluster, so it fails without them too.
     fn voids_failures(&self) -> bool {
-        matches!(self, Self::Assumption(Assumption::Stopped { .. }))
+        matches!(
+            self,
+            Self::Assumption(Assumption::Stopped { .. }) | Self::UnknownVersion(_)
+        )
     }
 
     /// The name with which `--accept` takes this problem. `None` for what is no problem, for a violation, whose known bugs have the
@@ -41,6 +41,7 @@ impl Kind {
     pub fn accept_name(&self) -> Option<String> {
         let is_warning = self.status() == Status::Warning;
         let name = match self {
+            _ if self.is_unsettled_loss() => self.name(),
             _ if self.status() == Status::Passed || self.prevents_verdict() => return None,
             Self::Violation(_) | Self::Unmet(..) | Self::Interrupted | Self::FailedLine(_) => {
                 return None;
@@ -92,7 +93,13 @@ impl Problem {
     }
 
     fn is_open_warning(&self) -> bool {
-        !self.is_accepted && self.kind.status() == Status::Warning && !self.kind.prevents_verdict()
+        let kind = &self.kind;
+        !self.is_accepted && kind.status() == Status::Warning && kind.accept_name().is_some()
+    }
+
+    /// Whether there is no verdict because of it, unless something fails.
+    pub fn is_open_question(&self) -> bool {
+        !self.is_accepted && self.kind.prevents_verdict()
     }
 }
 
@@ -113,9 +120,19 @@ impl Verdict<'_> {
             kind.failures.extend(has_failure.then(FailureKey::default));
         }
         let mut batch = Batch::from(kind);
-        batch.doubts.extend(self.kinds().filter_map(Kind::doubt));
+        let problems = self.problems.iter();
+        let questions = problems.filter(|problem| problem.is_open_question());
+        batch.doubts.extend(questions.map(|it| self.doubt(it)));
         batch.is_incomplete = self.has(|kind| *kind == Kind::Interrupted);
         batch
+    }
+
+    fn doubt(&self, question: &Problem) -> Doubt {
+        match &question.kind {
+            Kind::UnusedChange(id) => Doubt::NoEffect(id.clone()),
+            Kind::Assumption(_) => Doubt::Open(question.kind.details().concat()),
+            _ => Doubt::Open(question.headline(self.results())),
+        }
     }
 
     /// Whether the rehearsal has succeeded, has failed, or cannot tell.
@@ -201,7 +218,7 @@ impl Verdict<'_> {
     /// The problem because of which there is no verdict.
     pub fn open_question(&self) -> Option<&Problem> {
         let problems = self.problems.iter();
-        let questions = problems.filter(|problem| problem.kind.prevents_verdict());
+        let questions = problems.filter(|problem| problem.is_open_question());
         let question = questions.min_by_key(|problem| !problem.kind.voids_failures());
         question.filter(|_| self.conclusion() == Conclusion::NoVerdict)
     }
@@ -221,8 +238,8 @@ impl Verdict<'_> {
         for problem in &self.problems {
             match &problem.kind {
                 Kind::Violation(_) | Kind::KnownBug(..) | Kind::Unmet(Requirement::Passed, _) => {}
-                kind if kind.prevents_verdict() => return None,
                 kind if problem.is_accepted
+                    || problem.is_open_question()
                     || problem.is_failure()
                     || has_strict_gate && problem.is_open_warning() =>
                 {

@@ -17,8 +17,10 @@ use super::problem::{Problem, ProblemKind as Kind};
 use super::stranded::StrandedPartitions;
 use super::text::LostRange;
 use crate::diagnose::{Assumption, Cause, Finding, deduplicate};
+use crate::expectations::{FailedLine, joined_reasons};
 use crate::facts::{names_kraft_version, underlying_feature};
-use crate::lists::{find_or_push, non_empty};
+use crate::lists::{distinct, find_or_push, non_empty};
+use crate::quorum_outage::QuorumOutage;
 use crate::stored::has_files;
 use crate::{
     DamageKind, MessageLoss, Messages, PhaseOutcome, Plan, PlannedNode, RunResults, StartOrder,
@@ -175,9 +177,8 @@ pub(super) fn run_problems(
             kinds.extend(lacks_broker.then_some(Kind::NoBroker));
             let stranded = StrandedPartitions::of(&group.example, index);
             kinds.extend(stranded.into_iter().map(Kind::Stranded));
+            kinds.extend(failed_lines(results, &phases[index], index));
             for kind in kinds {
-                let is_same =
-                    |old: &Problem, new: &Problem| (old.step, &old.kind) == (new.step, &new.kind);
                 let problem = find_or_push(&mut problems, kind.at(Some(index), None), is_same);
                 *problem.runs.get_or_insert(0) += group.runs.len();
             }
@@ -193,6 +194,28 @@ pub(super) fn run_problems(
         problems.push(Kind::Irregularity(finding).into());
     }
     problems
+}
+
+/// Whether two runs have the same problem, although its reasons may differ.
+fn is_same(old: &Problem, new: &Problem) -> bool {
+    old.step == new.step
+        && match (&old.kind, &new.kind) {
+            (Kind::BrokersDown(old), Kind::BrokersDown(new)) => {
+                (old.iter().map(|(id, _)| id)).eq(new.iter().map(|(id, _)| id))
+            }
+            (old, new) => old == new,
+        }
+}
+
+/// The lines that have failed in a phase of one run, each with its reasons in all runs.
+fn failed_lines(results: &RunResults, phase: &PhaseOutcome, index: usize) -> Vec<Kind> {
+    let lines = distinct(&phase.audit.failed_lines).into_iter();
+    let kinds = lines.map(|FailedLine { line, .. }| {
+        let why = joined_reasons(&results.reasons[&(index, line.clone())]);
+        let line = line.clone();
+        Kind::FailedLine(FailedLine { line, why })
+    });
+    kinds.collect()
 }
 
 /// The warning of a timeout that is too short for a vote, unless `problems` already blame the configuration.
@@ -291,16 +314,12 @@ fn node_problems(phase: &PhaseOutcome) -> Vec<Kind> {
         down.retain(|id| phase.nodes[id].is_down());
         return Vec::from_iter(non_empty(down).map(Kind::NodesDown));
     }
-    let quorum = match &audit.instability {
-        Some(instability) => Some(Kind::Unstable(instability.clone())),
-        None if down.is_empty() => {
-            let cause = phase.findings.first().map(|finding| finding.cause);
-            cause.map(Kind::Degraded)
-        }
-        None => Some(Kind::NodesDown(down)),
-    };
-    let brokers = non_empty(not_serving.clone()).map(Kind::BrokersDown);
-    quorum.into_iter().chain(brokers).collect()
+    let mut kinds = Vec::from_iter(non_empty(down).map(Kind::NodesDown));
+    kinds.extend(audit.instability.clone().map(Kind::Unstable));
+    let finding = phase.findings.first().filter(|_| kinds.is_empty());
+    kinds.extend(finding.map(|finding| Kind::Degraded(finding.cause)));
+    kinds.extend(non_empty(not_serving.clone()).map(Kind::BrokersDown));
+    kinds
 }
 
 /// `ending` is the period of what is unavailable at the end of the phase.
@@ -308,10 +327,8 @@ fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome, ending: OutagePerio
     let (audit, brokers) = (&phase.audit, &phase.audit.brokers);
     let has_version = phase.has_metadata_version();
     let mut kinds = Vec::from_iter(audit.harmful_start.clone().map(Kind::HarmfulStart));
-    let failed = audit.failed_lines.iter().cloned();
-    kinds.extend(failed.map(Kind::FailedLine));
     if phase.leader.is_none() {
-        kinds.push(Kind::NoController);
+        kinds.extend((!audit.awaits_controllers).then_some(Kind::NoController));
     } else {
         kinds.extend((!has_version).then_some(Kind::NoMetadataVersion));
         kinds.extend((!audit.is_compared).then_some(Kind::NotCompared));
@@ -333,23 +350,27 @@ fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome, ending: OutagePerio
     // A remove-voter request needs a directory id, so it is never sent for a node that is neither in the input nor a dynamic voter.
     let is_unsent = matches!(step, Some(Step::RemoveVoter(_))) && phase.codes.is_empty();
     kinds.extend((is_unsent && phase.leader.is_some()).then_some(Kind::Refused));
-    let explains_missing_effect =
-        |kind: &Kind| matches!(kind, Kind::Refused | Kind::RollStopped | Kind::NodesDown(_));
-    if !kinds.iter().any(explains_missing_effect) {
-        kinds.extend(audit.missing_effect.clone().map(Kind::NoEffect));
-    }
+    let unexplained = audit.missing_effect.clone().filter(|effect| {
+        !kinds.iter().any(|kind| match kind {
+            Kind::NodesDown(ids) => effect.node().is_some_and(|id| ids.contains(&id)),
+            kind => matches!(kind, Kind::Refused | Kind::RollStopped),
+        })
+    });
+    kinds.extend(unexplained.map(Kind::NoEffect));
     let updates = step.map_or_default(Step::feature_updates);
     if let Some((feature, ..)) = updates.first()
         && let Some(brokers) = non_empty(audit.old_brokers.clone())
     {
         let feature = underlying_feature(feature).to_owned();
         kinds.push(Kind::OldBrokers { feature, brokers });
-    } else if let Some(ids) = non_empty(audit.no_quorum_without.clone()) {
-        kinds.push(match period {
-            OutagePeriod::Downtime => Kind::Downtime,
-            _ => Kind::Outage(ids),
-        });
     }
+    // A stop that takes the majority, or the lack of a controller at the end, says more about the same outage.
+    let outage = audit.quorum_outage.filter(|_| phase.leader.is_some());
+    kinds.extend(match (non_empty(audit.no_quorum_without.clone()), period) {
+        (Some(_), OutagePeriod::Downtime) => Some(Kind::Downtime),
+        (Some(ids), _) if outage != Some(QuorumOutage::PausedAtEnd) => Some(Kind::Outage(ids)),
+        _ => outage.map(Kind::QuorumOutage),
+    });
     let rollbacks = phase.rollbacks.iter();
     let blocked = rollbacks.filter(|rollback| rollback.obstacle.is_some());
     kinds.extend(blocked.map(|rollback| Kind::NoRollback(rollback.release)));

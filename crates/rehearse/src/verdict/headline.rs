@@ -132,6 +132,8 @@ impl Problem {
             Kind::Assumption(assumption) => format!("it is assumed that {assumption}"),
             Kind::Damage(damage) => damage_headline(damage),
             Kind::UnknownLogs(ids) => text::unknown_logs(ids),
+            Kind::UnknownReplicas(replicas) => text::unknown_replicas(replicas),
+            Kind::UnknownVersion(lines) => text::unknown_version(lines),
             Kind::PossibleLoss(reason) => format!("a loss cannot be ruled out: {reason}"),
             Kind::UnusedChange(id) => format!("{id} changed no run"),
             Kind::FailedLine(line) => format!("`{}` fails in step {step}{in_runs}", line.line),
@@ -183,7 +185,7 @@ impl Problem {
             Kind::Stranded(partitions) => partitions.headline(),
             Kind::Partitions(unavailable) => unavailable.headline(step),
             Kind::OldBrokers { .. } => format!("step {step} needs upgraded brokers"),
-            Kind::Outage(_) | Kind::Downtime => {
+            Kind::Outage(_) | Kind::QuorumOutage(_) | Kind::Downtime => {
                 format!("the quorum is unavailable during step {step}")
             }
             Kind::NoRollback(release) => {

@@ -61,6 +61,7 @@ use crate::inventory::{LogStatus, Obligation, Uncertainty};
 pub use crate::leftover::LeftoverRegistration;
 use crate::lists::{distinct, non_empty};
 pub use crate::quiet::Instability;
+pub use crate::quorum_outage::QuorumOutage;
 pub use crate::running::HarmfulStart;
 use crate::stored::has_files;
 use crate::{DamageKind, FileDamage, Messages, Plan, RunResults, entity_list};
@@ -129,12 +130,11 @@ impl<'a> Verdict<'a> {
         let observers = observers_finding(inputs, plan, results);
         verdict.add_kinds(observers.map(ProblemKind::Irregularity));
         verdict.add(detection::timeout_warning(plan, &verdict.problems));
-        if verdict.is_lossless() {
-            verdict.add_kinds(detection::majority_behind(inputs, results));
-        }
+        verdict.add_kinds(verdict.majority_behind(inputs));
         verdict.add_kinds((results.count() == 0).then_some(ProblemKind::Interrupted));
         verdict.add_kinds(verdict.restored_disks(inputs));
-        verdict.add_kinds(verdict.possible_loss());
+        verdict.add_kinds(verdict.possible_loss().or_else(|| verdict.zeroed_tail()));
+        verdict.add_kinds(verdict.unknown_replicas());
         verdict.after_start =
             answers::after_start(plan, results, &verdict.problems, &inputs.check.start);
         verdict
@@ -259,7 +259,7 @@ impl<'a> Verdict<'a> {
         let worst = self.worst();
         let mut candidates = match worst.map(|worst| (&worst.kind, worst.headline(results))) {
             None => vec![success, claim],
-            Some((ProblemKind::UnknownLogs(_), text)) => vec![text],
+            Some((kind, text)) if kind.is_unsettled_loss() => vec![text],
             Some((kind, text)) if kind.status() == Status::Warning => {
                 [&success, &claim, "no loss was found"]
                     .map(|result| format!("{result}; but {text}"))
@@ -382,7 +382,8 @@ fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {
         notes.push(format!("the log of {} ends in changes of fencing, leaders and ISRs that most voters lack; they count as uncommitted", nodes(uncommitted)));
     }
     let is_empty = |node: &crate::PlannedNode| !has_files(&node.disk, "");
-    if inputs.inventory.is_new_cluster() && inputs.plans[0].nodes.iter().all(is_empty) {
+    let (plan, is_new) = (&inputs.plans[0], inputs.inventory.is_new_cluster());
+    if is_new && plan.nodes.iter().all(is_empty) && plan.joins_later().is_empty() {
         notes.push(
             "no directory is formatted; --new-cluster formats all nodes in memory".to_owned(),
         );

@@ -20,8 +20,9 @@ use crate::effect::MissingEffect;
 use crate::expectations::FailedLine;
 use crate::leftover::LeftoverRegistration;
 use crate::quiet::Instability;
+use crate::quorum_outage::QuorumOutage;
 use crate::running::HarmfulStart;
-use crate::{DamageKind, Entity, FileDamage, MessageLoss, OldBroker, entity_list};
+use crate::{DamageKind, Entity, FileDamage, MessageLoss, OldBroker, UnknownReplica, entity_list};
 
 const DYNAMIC_QUORUM_WARNING: &str = "the static quorum becomes dynamic, and this cannot be undone: controller.quorum.voters no longer \
     decides who votes, and a voter with a new disk must be removed and added again";
@@ -30,6 +31,9 @@ const STATIC_QUORUM_ADVICE: &str = with_commands!(
     name, with `{}`",
     RaiseFeaturesByName
 );
+const SETTLE_LOSS: &str = "copy the directories of these nodes before any start, and examine what is not checked; if the cluster \
+    lacks nothing that you need, accept this";
+const ADD_VERSION: &str = "add the line `version 2`; for a file of kraftsim 0.1, run `kraftsim migrate FILE`, which keeps its meaning";
 
 /// Something that is wrong in the input, or in some of the runs.
 #[derive(Clone, Debug)]
@@ -150,6 +154,12 @@ pub enum ProblemKind {
     FailedLine(FailedLine),
     /// The cluster or the path has nothing that this requirement is about.
     NothingToCheck(Requirement),
+    /// A fault or a crash inside a step takes the quorum out of service.
+    QuorumOutage(QuorumOutage),
+    /// A path file has no version, and the lines at these locations give other steps in each version.
+    UnknownVersion(Vec<String>),
+    /// The files suggest that these partitions had records that their leaders lack, and cannot settle it.
+    UnknownReplicas(Vec<UnknownReplica>),
 }
 
 impl From<ProblemKind> for Problem {
@@ -224,12 +234,14 @@ impl ProblemKind {
             Self::OverriddenConfigs { .. } => (config_override::KIND, Status::Warning, 0),
             Self::NoEffect(_) => ("no-effect", Status::Unhealthy, 5),
             Self::UnknownLogs(_) => ("unknown-logs", Status::Warning, 0),
+            Self::UnknownReplicas(_) => ("unknown-replicas", Status::Warning, 0),
+            Self::UnknownVersion(_) => ("unknown-version", Status::Warning, 0),
             Self::Refused => ("refused", Status::Unhealthy, 5),
             Self::Degraded(_) => ("degraded", Status::Unhealthy, 6),
             Self::Unstable(_) => ("unstable", Status::Unhealthy, 6),
             Self::Interrupted => ("interrupted", Status::Incomplete, 0),
             Self::OldBrokers { .. } => ("old-brokers", Status::Warning, 1),
-            Self::Outage(_) => ("quorum-unavailable", Status::Warning, 2),
+            Self::Outage(_) | Self::QuorumOutage(_) => ("quorum-unavailable", Status::Warning, 2),
             Self::IgnoredProperty(_) => ("ignored-property", Status::Warning, 3),
             Self::KnownBug(..) => ("known-bug", Status::Passed, 1),
             Self::FencedBrokers { is_outage: true, .. } => ("fenced-brokers", Status::Unhealthy, 3),
@@ -318,6 +330,7 @@ impl ProblemKind {
             }
             Self::BrokersDown(all) | Self::BrokerWarnings(all) => brokers::group_by_message(all),
             Self::Partitions(unavailable) => unavailable.details(),
+            Self::QuorumOutage(outage) => vec![outage.to_string()],
             Self::Downtime => vec!["there is no quorum while all nodes are down".to_owned()],
             Self::DynamicQuorum { .. } => vec![DYNAMIC_QUORUM_WARNING.to_owned()],
             Self::FencedBrokers { brokers, .. } => vec![format!(
@@ -344,6 +357,8 @@ impl ProblemKind {
                 "look for newer copies of these disks before any start; if nothing was restored, accept this".to_owned(),
             ),
             Self::NothingToCheck(requirement) => Some(requirement.remedy_for_nothing_to_check().to_owned()),
+            Self::UnknownLogs(_) | Self::UnknownReplicas(_) => Some(SETTLE_LOSS.to_owned()),
+            Self::UnknownVersion(_) => Some(ADD_VERSION.to_owned()),
             Self::NoBroker => Some("add a step that starts the brokers again".to_owned()),
             Self::Leftover(leftover) => Some(leftover.remedy()),
             Self::Stranded(partitions) => Some(partitions.remedy()),

@@ -1,7 +1,9 @@
 //! Which requirements each kind of problem breaks.
 
 use super::claim::Claim;
-use super::{Inputs, Instability, Problem, ProblemKind as Kind, Requirement, Status, Verdict};
+use super::{
+    Inputs, Instability, Problem, ProblemKind as Kind, QuorumOutage, Requirement, Status, Verdict,
+};
 use crate::diagnose::Cause;
 use crate::{MessageState, Rehearsal, Step};
 
@@ -31,9 +33,11 @@ impl Kind {
     /// Whether the problem breaks a requirement by itself. [`Claim`] decides those about data, from all problems and the runs.
     fn breaks(&self, requirement: Requirement) -> bool {
         let by_kind = match self {
-            Kind::Unmet(..) | Kind::Interrupted | Kind::UnusedChange(_) | Kind::NothingToCheck(_) => {
-                return false;
-            }
+            Kind::Unmet(..)
+            | Kind::Interrupted
+            | Kind::UnusedChange(_)
+            | Kind::NothingToCheck(_)
+            | Kind::UnknownVersion(_) => return false,
             Kind::Violation(_) | Kind::KnownBug(..) => &[Requirement::NoKnownBug],
             Kind::Assumption(_) if self.prevents_verdict() => return false,
             Kind::Fault(finding) => match finding.cause {
@@ -42,14 +46,18 @@ impl Kind {
                 _ => &[],
             },
             Kind::NoController => NO_LEADER,
-            Kind::RollStopped => NO_ACTIVE_CONTROLLER,
+            Kind::RollStopped | Kind::QuorumOutage(QuorumOutage::PausedAtEnd) => {
+                NO_ACTIVE_CONTROLLER
+            }
             Kind::NotCompared
             | Kind::Degraded(Cause::Configuration)
             | Kind::Unstable(Instability::LeaderChanges) => NO_SERVICE,
             Kind::Partitions(_) | Kind::OfflineNow(_) | Kind::Stranded(_) | Kind::NoBroker => {
                 &[Requirement::Available]
             }
-            Kind::Outage(_) | Kind::Downtime | Kind::NoMetadataVersion => &[Requirement::Quorum],
+            Kind::Outage(_) | Kind::QuorumOutage(_) | Kind::Downtime | Kind::NoMetadataVersion => {
+                &[Requirement::Quorum]
+            }
             Kind::NoRollback(_) => &[Requirement::Rollback],
             // These concern data.
             Kind::Loss { .. }
@@ -60,6 +68,7 @@ impl Kind {
             | Kind::MissingLogEnd(..)
             | Kind::MajorityBehind(_)
             | Kind::UnknownLogs(_)
+            | Kind::UnknownReplicas(_)
             | Kind::PossibleLoss(_)
             // If these cost a partition or the quorum, another problem says so.
             | Kind::NodesDown(_)

@@ -4,12 +4,45 @@ use std::collections::BTreeSet;
 
 use engine::describe::nodes;
 
-use super::{Inputs, ProblemKind, Requirement, Status, Verdict};
-use crate::UnknownReason;
+use super::claim::Claim;
+use super::{Inputs, Problem, ProblemKind, Requirement, Status, Verdict, detection};
 use crate::diagnose::{Cause, Finding};
+use crate::inventory::{Obligation, Uncertainty};
+use crate::lists::non_empty;
 use crate::text::partition_list;
+use crate::{Messages, UnknownReason};
 
 impl Verdict<'_> {
+    /// A suspicion may be left out beside a failure, but an accepted problem must not hide it.
+    fn fails(&self) -> bool {
+        self.problems.iter().any(Problem::is_failure)
+    }
+
+    /// Reports that a majority of the voters lacks records, unless the runs have lost metadata, or fail for another risk to data.
+    pub(super) fn majority_behind(&self, inputs: &Inputs) -> Option<ProblemKind> {
+        let keeps_logs = || Claim::of(&self.obligations, &Messages::default(), []).finds_no_loss();
+        let is_needed = self.is_lossless() || !self.fails() && keeps_logs();
+        detection::majority_behind(inputs, self.results()).filter(|_| is_needed)
+    }
+
+    /// Reports zeros that may have been records, if nothing fails and no accepted problem is about the end of the logs.
+    pub(super) fn zeroed_tail(&self) -> Option<ProblemKind> {
+        use ProblemKind::{AllLogsTorn, Loss, MissingLogEnd, PossibleLoss};
+        let is_covered =
+            self.has(|kind| matches!(kind, Loss { .. } | AllLogsTorn(_) | MissingLogEnd(..)));
+        let mut reasons = self.obligations.iter().filter_map(Obligation::uncertainty);
+        let zeros = reasons.find(|reason| *reason == Uncertainty::ZeroedTail)?;
+        (!is_covered && !self.fails()).then(|| PossibleLoss(zeros.to_string()))
+    }
+
+    /// Reports the replicas whose files hold or imply records that the leader is not shown to have.
+    pub(super) fn unknown_replicas(&self) -> Option<ProblemKind> {
+        use UnknownReason::{NewerThanMetadata, OtherRecords, StrayFolder};
+        let mut replicas = self.messages.unknown.clone();
+        replicas.retain(|it| matches!(it.reason, NewerThanMetadata | OtherRecords | StrayFolder));
+        non_empty(replicas).map(ProblemKind::UnknownReplicas)
+    }
+
     /// Reports the partitions whose in-sync replicas all seem restored, unless a problem reports missing messages already.
     pub(super) fn restored_disks(&self, inputs: &Inputs) -> Option<ProblemKind> {
         let is_reported = self.has(|kind| match kind {

@@ -8,10 +8,12 @@ use itertools::join;
 use records::NodeId;
 
 use crate::diagnose::Assumption;
+use crate::inventory::MAX_NAMED_LOSSES;
 use crate::lists::find_or_push;
-use crate::{Loss, LossCause, MessageLoss, RunResults};
+use crate::{Loss, LossCause, MessageLoss, RunResults, UnknownReplica};
 
-const MAX_LISTED_LOSSES: usize = 8;
+/// An internal topic has 50 partitions, which are usually lost together.
+const MAX_INTERNAL_LOSSES: usize = 8;
 
 const MAX_HEADLINE_CHARS: usize = 160;
 
@@ -49,6 +51,21 @@ pub(super) fn unknown_logs(ids: &[NodeId]) -> String {
         "a loss cannot be ruled out: the files of {} may hold records that the cluster lacks",
         nodes(ids)
     )
+}
+
+pub(super) fn unknown_replicas(replicas: &[UnknownReplica]) -> String {
+    let names = BTreeSet::from_iter(replicas.iter().map(|replica| replica.partition.clone()));
+    let ids = BTreeSet::from_iter(replicas.iter().map(|replica| replica.node));
+    format!(
+        "a loss cannot be ruled out: the files of {} may hold messages of {} that the cluster lacks",
+        nodes(&Vec::from_iter(ids)),
+        crate::text::partition_list(&Vec::from_iter(names))
+    )
+}
+
+pub(super) fn unknown_version(locations: &[String]) -> String {
+    let lines = join(locations, ", ");
+    format!("the path has no `version` line, and the meaning of {lines} depends on it")
 }
 
 /// Formats a number of runs as ` in each of 32 seeds` or ` in 7 of 32 seeds`. The text is empty if there is only one run.
@@ -131,12 +148,10 @@ pub(crate) fn message_losses<'a>(losses: impl IntoIterator<Item = &'a MessageLos
     let lines = lists.into_iter().filter(|(_, list)| !list.is_empty());
     let lines = lines.map(|(description, mut list)| {
         list.sort_by_key(|loss| crate::text::is_internal(&loss.partition));
-        let mut entries: Vec<String> = list
-            .iter()
-            .take(MAX_LISTED_LOSSES)
-            .map(ToString::to_string)
-            .collect();
-        if let Some(rest @ 1..) = list.len().checked_sub(MAX_LISTED_LOSSES) {
+        let of_users = list.partition_point(|loss| !crate::text::is_internal(&loss.partition));
+        let limit = of_users.clamp(MAX_INTERNAL_LOSSES, MAX_NAMED_LOSSES);
+        let mut entries: Vec<String> = list.iter().take(limit).map(ToString::to_string).collect();
+        if let Some(rest @ 1..) = list.len().checked_sub(limit) {
             entries.push(format!("{} in --json", counted(rest as u64, "more range")));
         }
         format!("{description}: {}", entries.join("; "))

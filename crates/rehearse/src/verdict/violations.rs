@@ -9,7 +9,7 @@ use search::{ModelRun, Rerun};
 
 use super::problem::{Problem, ProblemKind};
 use super::{Accepted, Inputs};
-use crate::{Plan, Rehearsal, RunResults, rehearse_against};
+use crate::{Plan, Rehearsal, RollbackCheck, RunResults, rehearse_against};
 
 /// What the violations of all runs show.
 #[derive(Clone, Debug, Default)]
@@ -96,6 +96,25 @@ impl Causes {
         causes
             .map(|names| Causes(names.into_iter().map(judge).collect()))
             .collect()
+    }
+
+    /// The causes in one run, if a bug is accepted. The verdict examines one run of each outcome, whose accepted bug must not stand
+    /// for another cause of the same symptom in another run.
+    pub(crate) fn if_any_accepted(
+        inputs: &Inputs,
+        plan: &Plan,
+        run: &Rehearsal,
+    ) -> BTreeSet<Vec<&'static str>> {
+        if run.violations.is_empty() || !inputs.accepted.has_bugs() {
+            return BTreeSet::new();
+        }
+        let plan = Plan {
+            rollback_check: RollbackCheck::NotTried,
+            ..plan.clone()
+        };
+        let rerun = |plan: &Plan| rehearse_against(plan, &inputs.inventory);
+        let all = Self::of_each(&inputs.accepted, &plan, rerun, run, &run.violations);
+        all.iter().map(Self::names).collect()
     }
 
     pub(crate) fn names(&self) -> Vec<&'static str> {

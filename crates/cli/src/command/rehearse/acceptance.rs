@@ -40,8 +40,8 @@ pub(crate) fn open_question(verdict: &Verdict) -> Option<Summary> {
     };
     let title = match question.kind {
         Kind::Assumption(_) => format!("{title}, and the answer depends on that"),
-        Kind::NothingToCheck(_) => title,
-        _ => format!("{title}, so the result says nothing about it"),
+        Kind::UnusedChange(_) => format!("{title}, so the result says nothing about it"),
+        _ => title,
     };
     Some(headline(verdict, title).with(Block::step(TO_DO, action)))
 }
@@ -69,7 +69,7 @@ pub(crate) fn unknown_state(cluster: &LoadedCluster, verdict: &Verdict) -> Optio
     Some(summary.with(cluster::running_nodes(cluster)))
 }
 
-/// The option that turns a failure into exit status 0, if there is one. `verdicts` has one entry for each order of a roll.
+/// The option that turns a failure or an unsettled loss into exit status 0, if there is one. `verdicts` has one entry for each order of a roll.
 pub(crate) fn accept_option(verdicts: &[Verdict]) -> Option<Block> {
     let names = verdicts.iter().map(Verdict::names_to_accept);
     let names: BTreeSet<String> = names
@@ -78,7 +78,9 @@ pub(crate) fn accept_option(verdicts: &[Verdict]) -> Option<Block> {
         .flatten()
         .collect();
     let option = format!("--accept {}", join(names, ","));
-    (verdicts[0].conclusion() == Conclusion::Failure).then(|| Block::command("to accept", option))
+    let conclusion = verdicts[0].conclusion();
+    let is_needed = matches!(conclusion, Conclusion::Failure | Conclusion::NoVerdict);
+    is_needed.then(|| Block::command("to accept", option))
 }
 
 /// The option that accepts the remaining warnings of a rehearsal that has not failed.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use engine::judge::Batch;
+use engine::judge::{Batch, RunResult};
 use itertools::join;
 use rehearse::Runs;
 use rehearse::diagnose::Cause;
@@ -233,6 +233,7 @@ fn advice(cluster: &LoadedCluster, verdict: &Verdict, issue: &Issue) -> Option<S
     let steps = issue.problems.iter().filter_map(|problem| problem.step);
     let (kind, step) = (issue.kind(), steps.min().unwrap_or(0) + 1);
     let named = format!("step {step} ({})", phases::title(verdict, step - 1));
+    let is_new = cluster.inputs.inventory().is_new_cluster();
     Some(match kind {
         _ if kind.status() < Status::Unhealthy || issue.problems[0].is_accepted => return None,
         // The finding says what to do, and `diagnose` has no procedure for it.
@@ -241,8 +242,12 @@ fn advice(cluster: &LoadedCluster, verdict: &Verdict, issue: &Issue) -> Option<S
         Kind::Fault(finding) if finding.cause == Cause::UnsafeRestart => {
             "do not restart any node before you have done that".to_owned()
         }
-        // A new cluster has nothing to copy or to recover.
-        _ if step == 1 && cluster.inputs.inventory().is_new_cluster() => {
+        // A new cluster has nothing to copy or to recover, and a known bug has its workaround.
+        Kind::Violation(_) if is_new => {
+            let is_known = verdict.result() == Some(RunResult::KnownBug);
+            return (!is_known).then(|| "`--report FILE` shows the run".to_owned());
+        }
+        _ if step == 1 && is_new => {
             let procedure = match kind {
                 Kind::Fault(finding) => finding.procedures.first(),
                 _ => None,

@@ -20,7 +20,7 @@ A step ends when the cluster is stable and has not changed for 1.5 s, or after 1
 and long quorum timeouts extend that wait. The rehearsal works on copies in memory; the directories are only read.\n\n\
 Exit status: 0 nothing is wrong that you have not accepted; 1 a predicted or suspected loss, weaker durability, a cluster that does not work, \
 a corrupt file, a violated invariant or an unmet --require; 130 interrupted; 2 no verdict, because an unconfirmed assumption decides the answer, \
---with or --rule changed no run, a --require has nothing to check, or the usage or the input is bad, as with files that cannot be read completely. \
+the files suggest a loss and cannot settle it, the meaning of a path file depends on its missing version, --with or --rule changed no run, a --require has nothing to check, or the usage or the input is bad, as with files that cannot be read completely. \
 docs/limits.md says how much is read at most.";
 
 /// The options that select the nodes to copy into the simulator, and control the simulated runs.

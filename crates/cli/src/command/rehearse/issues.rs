@@ -73,7 +73,10 @@ fn is_stranded(verdict: &Verdict, unavailable: &Unavailable) -> bool {
 fn rank(problem: &Problem) -> impl Ord + use<> {
     let (class, offline) = match &problem.kind {
         Kind::Partitions(unavailable) => (1, unavailable.partitions().offline.count),
-        Kind::OfflineNow(_) | Kind::Outage(_) | Kind::DynamicQuorum { .. } => (1, 0),
+        Kind::OfflineNow(_)
+        | Kind::Outage(_)
+        | Kind::QuorumOutage(_)
+        | Kind::DynamicQuorum { .. } => (1, 0),
         Kind::OldBrokers { .. } | Kind::IgnoredProperty(_) | Kind::Leftover(_) => (2, 0),
         Kind::Assumption(_) | Kind::FencedBrokers { offline: 0, .. } => (3, 0),
         _ => (0, 0),
@@ -84,9 +87,11 @@ fn rank(problem: &Problem) -> impl Ord + use<> {
 }
 
 impl<'a> Issue<'a> {
-    /// Groups the selected problems, the most severe first. A violation is left out if a loss or a fault explains it.
+    /// Groups the selected problems, the most severe first. A violation is left out if a loss or a fault that fails can explain it.
     pub(crate) fn all(verdict: &'a Verdict, is_selected: impl Fn(&Kind) -> bool) -> Vec<Self> {
-        let is_explained = verdict.has(|kind| kind.is_loss() || matches!(kind, Kind::Fault(_)));
+        let mut failures = verdict.problems.iter().filter(|it| it.is_failure());
+        let is_explained =
+            failures.any(|it| it.kind.is_loss() || matches!(it.kind, Kind::Fault(_)));
         let (mut problems, question) = (Vec::from_iter(&verdict.problems), verdict.open_question());
         problems.retain(|problem| match &problem.kind {
             Kind::Violation(_) if is_explained => false,
@@ -321,11 +326,13 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
             "start the voters that are down before this step; one whose files are not given counts as down"
         }
         Kind::Outage(_) => "run at least three voters, or plan for the outage",
+        Kind::QuorumOutage(_) => {
+            "let the fault hit fewer controllers at a time, or plan for the outage"
+        }
         Kind::OldBrokers { .. } => {
             "upgrade the brokers first; `--roll-brokers RELEASE` rehearses that"
         }
         Kind::IgnoredProperty(_) => "remove it from server.properties",
-        Kind::UnknownLogs(_) => "keep a copy of the directories of these nodes before any start",
         Kind::Interrupted => "run the command again, and let it finish",
         _ => return None,
     };

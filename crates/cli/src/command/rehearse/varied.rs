@@ -113,7 +113,7 @@ fn cause(verdict: &Verdict) -> String {
             problems.map(|Problem { kind, .. }| kind.accept_name().unwrap_or(kind.name().into()));
         join(names.collect::<BTreeSet<_>>(), ", ")
     };
-    let failures = names(|problem| problem.is_failure() || problem.kind.prevents_verdict());
+    let failures = names(|problem| problem.is_failure() || problem.is_open_question());
     match names(|problem| !problem.is_accepted && problem.kind.status() == Status::Warning) {
         warnings if failures.is_empty() && !warnings.is_empty() => format!("warning: {warnings}"),
         _ => failures,

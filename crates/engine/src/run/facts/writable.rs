@@ -3,15 +3,17 @@
 use determinism::Time;
 use node::{Lifecycle, NodeView, Thread};
 use raft::Role;
-use records::ReplicaKey;
+use records::{NodeId, ReplicaKey};
 use scenario::condition::Count;
-use world::{DiskState, Machine};
+use world::{Direction, DiskState, LinkState, Machine};
 
 use super::{Reason, Truth};
 use crate::run::Run;
 
 /// How long a resumed leader needs to run its raft thread, and so to resign if the pause was too long.
 const RESUME_GRACE_PERIOD: Time = Time::from_millis(10);
+/// A packet loss, in parts per million, that lets nothing pass.
+const TOTAL_LOSS: u32 = 1_000_000;
 
 impl Run {
     /// Why a process cannot append to its log; `None` if it can.
@@ -73,6 +75,46 @@ impl Run {
             None => format!("node {} replicates to a majority", leader.id()),
         });
         obstacle.is_none()
+    }
+
+    /// For how long `writable` has not held; `None` if it holds, or has never held.
+    #[doc(hidden)]
+    pub fn time_unwritable(&self) -> Option<Time> {
+        Some(self.now().since(self.availability.outage_since?))
+    }
+
+    /// Whether a majority of the voters can append, and can fetch from one of them. They need not have elected it yet.
+    #[doc(hidden)]
+    pub fn has_working_majority(&self) -> bool {
+        let controllers = self.processes().filter(|node| node.has_controller());
+        let newest = || controllers.max_by_key(|node| (node.epoch(), node.log_end_offset()));
+        let Some(informed) = self.leading_process().or_else(newest) else {
+            return false;
+        };
+        let voters = informed.voters();
+        let working: Vec<NodeView<'_>> = self
+            .machines()
+            .filter(|machine| self.append_obstacle(machine).is_none())
+            .filter_map(Machine::process)
+            .filter(|node| voters.is_voter(ReplicaKey::new(node.id(), node.directory_id())))
+            .collect();
+        working.iter().any(|leader| {
+            let followers = working.iter().filter(|voter| {
+                voter.id() == leader.id()
+                    || self.world.can_fetch(**voter, *leader)
+                        && !self.is_cut_between(voter.id(), leader.id())
+            });
+            followers.count() > voters.len() / 2
+        })
+    }
+
+    /// Whether no message passes between two nodes, in at least one direction.
+    #[doc(hidden)]
+    pub fn is_cut_between(&self, from: NodeId, to: NodeId) -> bool {
+        let (network, there) = (self.world.network(), Direction { from, to });
+        [there, there.reversed()].into_iter().any(|direction| {
+            network.state(direction) == LinkState::Cut || network.loss(direction) >= TOTAL_LOSS
+        })
     }
 
     pub(super) fn check_outage(&self, bound: Count, reason: &mut Reason) -> Truth {

@@ -51,8 +51,9 @@ pub(super) fn plan_new_cluster(nodes: &mut [Node], setup: &Setup) {
         .iter()
         .filter(|node| node.config.has_role(ProcessRole::Controller))
         .partition(|node| setup.is_later(node.config.node_id));
-    // A quorum needs a first voter, so the steps cannot add all of them.
-    let has_initial = !initial.is_empty();
+    // A quorum needs a first voter, so the steps cannot add all of them, unless they also format one.
+    let is_formatted_by_step = |node: &&Node| setup.formatted.contains(&node.config.node_id);
+    let has_initial = !initial.is_empty() || added.iter().any(is_formatted_by_step);
     let has_all = added.is_empty() || !has_initial;
     let voters = if has_initial { initial } else { added };
     let voters: Vec<String> = voters.into_iter().filter_map(voter).collect();
