@@ -120,15 +120,22 @@ fn relative_prefix(target: &Path, base: &Path) -> Result<String, Diagnosis> {
     }
 }
 
-fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
+/// The files below a directory whose paths are selected, in alphabetical order.
+pub fn files_in(dir: &Path, is_selected: fn(&str) -> bool) -> Result<Vec<PathBuf>, Diagnosis> {
+    let mut policy = |entry: &Candidate| read_policy(entry, is_selected);
     let root = dir
         .to_str()
         .ok_or_else(|| cannot_read(dir).found("its name is not UTF-8"))?;
-    let tree = crate::read_local_tree(root, &mut Budget::default(), &mut read_policy)
+    let tree = crate::read_local_tree(root, &mut Budget::default(), &mut policy)
         .map_err(|error| cannot_read(dir).found(error))?;
     let files = tree
         .into_complete_files()
         .map_err(|not_read| cannot_read(dir).with_unreadable(&not_read))?;
+    Ok(files.into_iter().map(|file| dir.join(file.path)).collect())
+}
+
+fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
+    let files = files_in(dir, is_scenario)?;
     if files.is_empty() {
         return Err(Diagnosis::new("there is no scenario in this directory")
             .at(dir.display())
@@ -136,12 +143,12 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
                 "scenarios are files whose names end in .{EXTENSION}"
             )));
     }
-    Ok(files.into_iter().map(|file| dir.join(file.path)).collect())
+    Ok(files)
 }
 
 /// Whether a file has the name of a scenario, as an editor, a browser or a file manager may have changed it: a skipped file would count
 /// as passed. Backups, and files with another extension, have not.
-fn is_scenario(path: &str) -> bool {
+pub fn is_scenario(path: &str) -> bool {
     let name = disk::path::file_name(path).to_lowercase();
     let Some((_, rest)) = name.rsplit_once(&format!(".{EXTENSION}")) else {
         return false;
@@ -150,13 +157,13 @@ fn is_scenario(path: &str) -> bool {
     !rest.ends_with(['~', '#']) && extensions.all(|extension| ["txt", "rtf"].contains(&extension))
 }
 
-fn read_policy(entry: &Candidate) -> ReadPolicy {
+fn read_policy(entry: &Candidate, is_selected: fn(&str) -> bool) -> ReadPolicy {
     match (entry.kind, entry.via) {
         (EntryKind::Directory, Via::Direct) => ReadPolicy::Whole,
         (EntryKind::Directory, Via::Link) => {
             ReadPolicy::Refused("a symbolic link to a directory, which is not followed")
         }
-        _ if is_scenario(entry.path) => ReadPolicy::NameOnly,
+        _ if is_selected(entry.path) => ReadPolicy::NameOnly,
         _ => ReadPolicy::Ignore,
     }
 }

@@ -73,4 +73,5 @@ pub use parse::{expand_parameters, parse, parse_command};
 pub use problem::Problem;
 pub use secrets::without_secrets;
 pub use span::{LineColumn, Span, Spanned};
+pub use token::unquoted;
 pub use url::{is_secret, mask_urls};

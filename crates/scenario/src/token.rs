@@ -178,6 +178,13 @@ pub(crate) fn quoted(text: &str) -> String {
     out
 }
 
+/// The words and texts of a line, without their quotes and without its comment. `None` if a text is not closed.
+pub fn unquoted(line: &str) -> Option<String> {
+    let tokens = tokenize(line, 0).ok()?.tokens;
+    let words: Vec<&str> = tokens.iter().map(|token| token.kind.as_written()).collect();
+    Some(words.join(" "))
+}
+
 /// Formats an optional argument as ` KEYWORD VALUE`. Returns an empty string if `value` is `None`.
 pub(crate) fn optional(keyword: &str, value: Option<impl std::fmt::Display>) -> String {
     value.map_or_default(|value| format!(" {keyword} {value}"))

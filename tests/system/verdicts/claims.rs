@@ -34,7 +34,7 @@ fn a_gap_between_logs_is_not_reported_as_lossless() {
     let env = TestEnv::from_scenario(DIVERGED_LOGS_WITH_GAP);
     for command in ["rehearse --require no-loss", "diagnose"] {
         let output = env.run(&format!("{command} --on 4.4.0 --seeds 2"));
-        assert_output(&output, 0, &["a loss cannot be ruled out"]);
+        assert_output(&output, 2, &["a loss cannot be ruled out"]);
         assert!(!output.out.contains(" kept"), "{}", output.out);
     }
     // With this seed, the diverged logs have different leaders for the same epoch, so a node exits.

@@ -48,7 +48,7 @@ fn add_controller(env: &mut TestEnv, id: u8) -> String {
 /// Rehearses the upgrade path `path`: a list of steps and options of `rehearse`, separated by semicolons.
 fn run(env: &TestEnv, path: &str) -> CliOutput {
     let file = env.path("a.path");
-    fs::write(&file, path.replace("; ", "\n")).unwrap();
+    fs::write(&file, path.replace("; ", "\n") + "\nversion 1").unwrap();
     env.run_with(
         "rehearse --seeds 1",
         &env.configs,

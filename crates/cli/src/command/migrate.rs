@@ -1,5 +1,7 @@
 //! `kraftsim migrate`: rewrites scenario files of earlier versions, and their transcripts, in the current language.
 
+mod path_files;
+
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -33,7 +35,7 @@ const MAX_SEED_TO_TRY: u64 = 100;
 #[command(after_help = AFTER_HELP)]
 #[non_exhaustive]
 pub struct MigrateArgs {
-    /// Scenario files, or directories of them
+    /// Scenario files, path files, or directories of them. A path file gets the `version` line that it lacks
     #[arg(value_name = "FILE|DIR", required = true)]
     pub paths: Vec<PathBuf>,
     /// Renew a transcript that differs. If an expectation fails and no invariant does, look for a seed under which it holds. A file
@@ -55,7 +57,20 @@ struct Migration {
 
 /// Runs the command.
 pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let sources = scenarios::find(&args.paths)?;
+    let [scenarios, path_files] = path_files::split(&args.paths)?;
+    let exit = migrate_scenarios(&scenarios, args, console)?;
+    if exit != Exit::Interrupted {
+        path_files::migrate(&path_files, console)?;
+    }
+    Ok(exit)
+}
+
+fn migrate_scenarios(
+    paths: &[PathBuf],
+    args: &MigrateArgs,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
+    let sources = scenarios::find(paths)?;
     let (mut written, mut failing_count, mut current_count) = (Vec::new(), 0, 0);
     // Ctrl-C takes effect between two files, so that it leaves no temporary one.
     let interrupt = terminal::Interrupt::install();

@@ -24,12 +24,20 @@ pub(crate) fn read_text(file: &Path) -> Result<String, Diagnosis> {
 impl PathFile {
     /// Parses the text of `file`. That name is used only in errors, and to find the files that the text names.
     pub(crate) fn parse(text: &str, file: &Path) -> Result<Self, Diagnosis> {
-        let text = text.replace("\r\n", "\n").replace('\r', "\n");
-        let text = scenario::expand_parameters(&text).map_err(|problem| {
-            let line = problem.position(&text).line;
+        let written = text.replace("\r\n", "\n").replace('\r', "\n");
+        let text = scenario::expand_parameters(&written).map_err(|problem| {
+            let line = problem.position(&written).line;
             of_problem(problem).at(format!("{}:{line}", file.display()))
         })?;
-        let is_old = version(&text).map_err(|error| error.at(file.display()))? < VERSION;
+        let read = |version| Self::read(&written, &text, file, version);
+        match version(&text).map_err(|error| error.at(file.display()))? {
+            Some(version) => read(version),
+            None => old::read_without_version(read, written != text),
+        }
+    }
+
+    /// Reads `text`, which is `written` with the values of its parameters.
+    fn read(written: &str, text: &str, file: &Path, version: u64) -> Result<Self, Diagnosis> {
         let mut reader = Reader {
             folder: file.parent().unwrap_or(Path::new("")),
             parser: SettingParser::new(),
@@ -37,16 +45,21 @@ impl PathFile {
             steps: Steps::default(),
             repeats: Vec::new(),
         };
-        for (number, line) in (1..).zip(text.lines().map(str::trim)) {
+        for (number, (expanded, written)) in (1..).zip(text.lines().zip(written.lines())) {
+            let line = expanded.trim();
             if line.is_empty() || line.starts_with('#') {
                 continue;
             }
             let location = format!("{}:{number}", file.display());
             reader.steps.location = Some(location.clone());
-            let result = if is_old {
+            let (_, rest) = name_and_rest(line);
+            // The quotes around the value of a parameter are no part of a file name.
+            let unquoted = (expanded != written).then(|| scenario::unquoted(rest));
+            let result = if version < VERSION {
                 old::read_line(&mut reader, line)
             } else {
-                reader.read_line(line)
+                let value = unquoted.flatten();
+                reader.read_line(line, value.as_deref().unwrap_or(without_comment(rest)))
             };
             result.map_err(|error| error.at(location))?;
         }
@@ -61,14 +74,23 @@ impl PathFile {
     }
 }
 
-fn version(text: &str) -> Result<u64, Diagnosis> {
+/// `None` if the file has no `version` line.
+fn version(text: &str) -> Result<Option<u64>, Diagnosis> {
     let lines = text.lines().map(|line| name_and_rest(line.trim()));
     let mut versions = lines.filter(|(name, _)| *name == "version");
-    versions.try_fold(1, |_, (_, rest)| match without_comment(rest).parse() {
-        Ok(version @ 1..=VERSION) => Ok(version),
-        _ => Err(Diagnosis::new(format!(
-            "this file has version {}, and this kraftsim reads path files up to version {VERSION}; use a newer kraftsim",
-            without_comment(rest).escape_debug()
-        ))),
+    versions.try_fold(None, |_, (_, rest)| {
+        let written = without_comment(rest);
+        let advice = match written.parse::<u64>() {
+            Ok(version @ 1..=VERSION) => return Ok(Some(version)),
+            Ok(version) if version > u64::from(scenario::VERSION) => {
+                "use a newer kraftsim".to_owned()
+            }
+            _ => format!("write `version {VERSION}`; scenarios have versions of their own"),
+        };
+        let message = format!(
+            "this file has version {}, and path files have `version {VERSION}`",
+            written.escape_debug()
+        );
+        Err(Diagnosis::new(message).advice(advice))
     })
 }

@@ -7,7 +7,7 @@ use records::NodeId;
 use rehearse::input::given::{InputNode, no_such_node};
 use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::planning::PathLine;
-use rehearse::verdict::Verdict;
+use rehearse::verdict::{ProblemKind, Verdict};
 use rehearse::{Plan, RunSettings, Runs, Workers as _};
 use releases::Release;
 use terminal::Diagnosis;
@@ -30,6 +30,17 @@ pub(crate) struct Prepared {
     pub(crate) builds: Builds,
     /// The releases of the first start and of the steps, with the changed rules.
     releases: Vec<Release>,
+    /// Set if the steps depend on the version that a path file lacks.
+    unknown_version: Option<ProblemKind>,
+}
+
+/// The steps of the command line and of its path files, in their order.
+struct AllSteps {
+    lines: Vec<PathLine>,
+    /// The same, if each file without a version has the other one.
+    other_lines: Vec<PathLine>,
+    /// The locations of the lines that differ between the two.
+    ambiguous: Vec<String>,
 }
 
 /// What the runs of a rehearsal have shown.
@@ -48,12 +59,14 @@ impl Prepared {
         text_of: TextOf<'_>,
         warnings: &mut Vec<String>,
     ) -> Result<Self, Diagnosis> {
-        let (mut args, mut lines) = with_path_files(args, text_of)?;
+        let (mut args, mut steps) = with_path_files(args, text_of)?;
         // All uses of a real Kafka build (`jars:DIR`) get the same release name.
         let initial = args.copies.on.iter_mut().map(|entry| &mut entry.release);
-        let builds =
-            Builds::unify(initial.chain(lines.iter_mut().flat_map(PathLine::releases_mut)));
-        let mut cluster = cluster::read(&args.copies, &lines, warnings)?;
+        let all_lines = steps.lines.iter_mut().chain(&mut steps.other_lines);
+        let builds = Builds::unify(initial.chain(all_lines.flat_map(PathLine::releases_mut)));
+        let cluster = cluster::read(&args.copies, &steps.lines, warnings);
+        let mut cluster = cluster.map_err(|error| steps.with_missing_version(error))?;
+        let unknown_version = steps.unknown_version(&args, &cluster);
         if let Some(leader) = args.leader.map(NodeId) {
             let nodes: Vec<NodeId> = cluster.sources.iter().map(InputNode::node).collect();
             if !nodes.contains(&leader) {
@@ -63,13 +76,14 @@ impl Prepared {
         }
         check_roles(&builds, &cluster.inputs.plans()[0])?;
         let initial = args.copies.on.iter().map(|entry| entry.release);
-        let releases = initial.chain(lines.iter().flat_map(PathLine::releases));
+        let releases = initial.chain(steps.lines.iter().flat_map(PathLine::releases));
         let releases = releases.map(|release| Ok(args.copies.overrides.rules_of(release)?.release));
         Ok(Prepared {
             releases: releases.collect::<Result<_, Diagnosis>>()?,
             args,
             cluster,
             builds,
+            unknown_version,
         })
     }
 
@@ -90,9 +104,13 @@ impl Prepared {
         let ran = runner.run_all(inputs, &settings, self.releases.clone());
         // Finding the cause of a violation takes further runs.
         let judged = ran.as_ref().and_then(|(runs, unused_rules)| {
+            let mut verdicts = runner.run_here(|| runs.verdicts(inputs))?;
+            for verdict in &mut verdicts {
+                verdict.add(self.unknown_version.clone().map(Into::into));
+            }
             Some(Judged {
                 runs,
-                verdicts: runner.run_here(|| runs.verdicts(inputs))?,
+                verdicts,
                 unused_rules: unused_rules.clone(),
             })
         });
@@ -104,19 +122,49 @@ impl Prepared {
     }
 }
 
-/// The options of the command line and of its path files, and the steps of both in their order.
+impl AllSteps {
+    /// The problem, if the other version gives valid plans with other steps. A line that differs need not, as `start` of a formatted node.
+    fn unknown_version(&self, args: &RehearseArgs, cluster: &LoadedCluster) -> Option<ProblemKind> {
+        self.ambiguous.first()?;
+        let other = cluster::read(&args.copies, &self.other_lines, &mut Vec::new()).ok()?;
+        let plans = [cluster, &other].map(|cluster| cluster.inputs.plans().iter());
+        let [own, others] = plans.map(|plans| plans.map(|plan| &plan.steps));
+        own.ne(others)
+            .then(|| ProblemKind::UnknownVersion(self.ambiguous.clone()))
+    }
+
+    fn with_missing_version(&self, error: Diagnosis) -> Diagnosis {
+        match self.ambiguous.first() {
+            Some(location) => error.found(format!(
+                "no `version` line, on which the meaning of {location} depends: add `version 2`"
+            )),
+            None => error,
+        }
+    }
+}
+
+/// The options of the command line and of its path files, and the steps of both.
 fn with_path_files(
     args: &RehearseArgs,
     text_of: TextOf<'_>,
-) -> Result<(RehearseArgs, Vec<PathLine>), Diagnosis> {
-    let (mut steps, mut settings) = (Steps::default(), Vec::new());
+) -> Result<(RehearseArgs, AllSteps), Diagnosis> {
+    let (mut steps, mut other_steps) = (Steps::default(), Steps::default());
+    let (mut settings, mut ambiguous) = (Vec::new(), Vec::new());
     for source in &args.path.sources {
         match source {
-            Source::Option(name, value) => steps
-                .push_option(name, value)
-                .map_err(|reason| Diagnosis::new(reason).at(format!("--{name}")))?,
+            Source::Option(name, value) => {
+                for steps in [&mut steps, &mut other_steps] {
+                    let result = steps.push_option(name, value);
+                    result.map_err(|reason| Diagnosis::new(reason).at(format!("--{name}")))?;
+                }
+            }
             Source::File(file) => {
                 let file = PathFile::parse(&text_of(file)?, file)?;
+                let other = file.missing_version.and_then(|missing| {
+                    ambiguous.extend(missing.locations);
+                    missing.other_lines
+                });
+                other_steps.extend(other.unwrap_or_else(|| file.lines.clone()));
                 steps.extend(file.lines);
                 settings.extend(file.settings);
             }
@@ -127,7 +175,12 @@ fn with_path_files(
         args.merge(earlier);
     }
     args.check()?;
-    Ok((args, steps.lines))
+    let steps = AllSteps {
+        lines: steps.lines,
+        other_lines: other_steps.lines,
+        ambiguous,
+    };
+    Ok((args, steps))
 }
 
 /// Fails if real jars are used and, at any step, a node is both broker and controller.

@@ -58,7 +58,11 @@ impl SettingParser {
             .map_err(|error| {
                 let text = error.to_string();
                 let reason = text.split("\n\n").next().unwrap_or_default();
-                Diagnosis::new(reason.trim_start_matches("error: ").trim_end())
+                let mut lines = reason.trim_start_matches("error: ").lines();
+                let error = Diagnosis::new(lines.next().unwrap_or_default());
+                let details = lines.map(|line| line.trim().trim_matches(['[', ']']));
+                details
+                    .fold(error, Diagnosis::expected)
                     .advice(format!("`kraftsim help rehearse` describes --{name}"))
             })
     }

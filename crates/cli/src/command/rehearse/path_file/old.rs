@@ -1,22 +1,88 @@
-//! Converts the lines of a path file of version 1, which is also a file without a version.
+//! Converts the lines of a path file of version 1, and finds out what a file without a version means.
 //!
 //! There, a step can be written as its option, which wins over a command of the same spelling. `crash`, `wipe` and `format` also start
 //! their node, and `start` formats an empty disk.
 
 use std::path::Path;
 
-use rehearse::planning::{PathStep, Setup};
+use itertools::Itertools as _;
+use rehearse::planning::{PathLine, PathStep, Setup};
 use scenario::action::{DiskAction, Format, Nodes, ProcessAction, ReformatPolicy};
 use scenario::{Action, Command};
 use terminal::Diagnosis;
 
 use super::super::settings::{FILE_OPTIONS, resolve_files};
 use super::super::steps::is_step;
-use super::reader::{Reader, name_and_rest, without_comment};
+use super::VERSION;
+use super::reader::{PathFile, Reader, name_and_rest, without_comment};
 
 /// The options that are scenario commands too.
 const SHARED_NAMES: &str = "roll stop start kill upgrade-feature downgrade-feature add-voter remove-voter \
     unregister-controller unregister-broker";
+
+/// How a file without a `version` line was read.
+#[derive(Debug)]
+pub(crate) struct MissingVersion {
+    pub(crate) version: u64,
+    /// The steps in the other version, if the file is valid in both, and they differ.
+    pub(crate) other_lines: Option<Vec<PathLine>>,
+    /// The locations of the lines that differ.
+    pub(crate) locations: Vec<String>,
+}
+
+impl MissingVersion {
+    pub(crate) fn describe(&self) -> String {
+        let meaning = match self.version {
+            _ if self.other_lines.is_none() => "",
+            VERSION => ", in which `crash`, `wipe` and `format` leave their nodes down",
+            _ => {
+                ", in which `crash`, `wipe` and `format` also start their nodes, and `roll RELEASE` leaves out the brokers"
+            }
+        };
+        format!("The path is read as `version {}`{meaning}.", self.version)
+    }
+}
+
+/// Reads a file in each version. Version 1 needed no `version` line, but had no parameters.
+pub(super) fn read_without_version(
+    read: impl Fn(u64) -> Result<PathFile, Diagnosis>,
+    has_parameters: bool,
+) -> Result<PathFile, Diagnosis> {
+    let (version, file, other) = match (read(1), read(VERSION)) {
+        (Ok(old), Ok(new)) if old.lines == new.lines && files(&old).eq(files(&new)) => {
+            (VERSION, new, None)
+        }
+        (Ok(old), Ok(new)) if has_parameters => (VERSION, new, Some(old.lines)),
+        (Ok(old), new) => (1, old, new.ok().map(|new| new.lines)),
+        (Err(_), Ok(new)) => (VERSION, new, None),
+        (Err(old), Err(new)) => return Err(if has_parameters { new } else { old }),
+    };
+    let (own, others) = (&file.lines, other.as_ref().unwrap_or(&file.lines));
+    let differing = own.iter().chain(others);
+    let differing = differing.filter(|line| own.contains(line) != others.contains(line));
+    let locations = differing.filter_map(|line| line.location.clone()).unique();
+    let locations = locations.collect();
+    let missing = MissingVersion {
+        version,
+        locations,
+        other_lines: other,
+    };
+    Ok(PathFile {
+        missing_version: Some(missing),
+        ..file
+    })
+}
+
+/// The files of the nodes. Only in version 1 can their names have what looks like a comment.
+fn files(file: &PathFile) -> impl Iterator<Item = &String> {
+    let nodes = file.settings.iter().map(|args| &args.copies.nodes);
+    nodes.flat_map(|nodes| {
+        nodes
+            .config
+            .iter()
+            .chain(nodes.data.iter().map(|data| &data.path))
+    })
+}
 
 pub(super) fn read_line(reader: &mut Reader<'_>, line: &str) -> Result<(), Diagnosis> {
     let (name, value) = name_and_value(line, reader.folder);

@@ -13,6 +13,7 @@ use terminal::Diagnosis;
 use super::super::args::RehearseArgs;
 use super::super::settings::{SettingParser, resolve_files};
 use super::super::steps::{self, Steps, is_step, step_names};
+use super::old::MissingVersion;
 
 /// The most commands of a file. Those in a `repeat` count once for each repetition.
 const MAX_COMMANDS: usize = 1_000;
@@ -25,6 +26,7 @@ pub(crate) struct PathFile {
     pub(crate) lines: Vec<PathLine>,
     /// The first word of each line.
     pub(crate) names: Vec<String>,
+    pub(crate) missing_version: Option<MissingVersion>,
 }
 
 pub(super) fn name_and_rest(line: &str) -> (&str, &str) {
@@ -49,9 +51,9 @@ pub(super) struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    pub(super) fn read_line(&mut self, line: &str) -> Result<(), Diagnosis> {
-        let (name, rest) = name_and_rest(line);
-        let value = without_comment(rest);
+    /// `value` is what follows the first word, if the line is an option.
+    pub(super) fn read_line(&mut self, line: &str, value: &str) -> Result<(), Diagnosis> {
+        let (name, _) = name_and_rest(line);
         if self.read_other_than_step(name, value)? {
             return Ok(());
         }
