@@ -72,6 +72,7 @@ impl BuildRun {
         BuildRun {
             hash: result.hash,
             violations: result.comparable_failures(),
+            activity: result.activity.clone(),
         }
     }
 }

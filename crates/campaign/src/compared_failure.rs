@@ -65,24 +65,18 @@ pub struct ComparedFailure {
     /// The number of seeds with this failure on both builds.
     #[serde(skip)]
     pub(crate) common_seeds: u64,
-    /// Whether all likely causes of the failure were inherited from earlier violations in the same run.
-    #[serde(skip)]
-    pub(crate) inherits_causes: bool,
 }
 
 impl ComparedFailure {
-    /// Whether the failure is undecided and may be a new bug of the patched build. The comparison is then inconclusive.
+    /// Whether the failure is undecided and may be the patch's. The comparison is then inconclusive. A known cause does not rule that
+    /// out, because a patch can make a known bug reachable.
     pub fn is_possible_regression(&self) -> bool {
         let is_on_baseline = self.baseline_seeds + self.search.failed_on_other_build > 0;
-        // Doubt an unconfirmed cause in two cases: the failure is easy to reproduce, or it inherited the cause from an earlier violation
-        // but also occurs on its own.
-        let is_cause_doubtful = self.violation.known_bugs.is_empty()
-            && (self.search.failed > 1 || self.inherits_causes && self.follows.is_none());
         self.result == Change::Undecided
             && self.seeds > 0
             && (self.needs_baseline_seeds
                 || self.violation.likely_causes.is_empty()
-                || is_cause_doubtful && !is_on_baseline)
+                || !is_on_baseline)
     }
 
     /// Whether only the patched build has shown this failure, and only after an introduced one among `all`. The order proves no cause:

@@ -18,6 +18,7 @@
 //! ```
 
 mod acceptance;
+mod activity;
 mod build_run;
 mod campaign;
 mod changed_lines;
@@ -47,6 +48,7 @@ mod summary;
 mod tests;
 mod upgrades;
 
+pub use activity::Activity;
 pub use changed_lines::{ChangedLine, ChangedLines, Executed};
 pub use compared_failure::{Attempts, Change, ComparedFailure};
 pub use consequences::{FailureGroup, PathGroup};

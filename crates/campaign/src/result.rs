@@ -14,6 +14,7 @@ use search::Failure;
 use search::explore::CoverageEvent;
 use serde::{Deserialize, Serialize};
 
+use crate::activity::Activity;
 use crate::path_result::{PathEvent, PathFailure, PathOutcome, PathResult};
 use crate::stored_checks::StoredChecks;
 
@@ -68,6 +69,8 @@ pub struct SeedResult {
     /// What a run on Kafka's jars has written and responded.
     #[serde(skip)]
     pub(crate) outputs: Option<Arc<Outputs>>,
+    #[serde(skip)]
+    pub(crate) activity: Activity,
     /// The result of the upgrade path; `None` if the seed does not run one.
     pub path: Option<PathResult>,
     /// The coverage points that the run reached.
@@ -101,6 +104,7 @@ impl SeedResult {
             excused: to_strings(excused),
             skipped: to_strings(skipped.map(|skip| skip.name())),
             kind: judgement.kind(),
+            activity: Activity::of(judgement),
             checks: StoredChecks::of(&judgement.checks()),
             ..SeedResult::default()
         }
@@ -267,6 +271,8 @@ pub(crate) struct BuildRun {
     pub(crate) hash: u64,
     /// The first violation with each signature, in time order.
     pub(crate) violations: Vec<ViolationRecord>,
+    #[serde(default)]
+    pub(crate) activity: Activity,
 }
 
 /// A violation with its cause.

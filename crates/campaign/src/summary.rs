@@ -6,6 +6,7 @@ use files::limits::MAX_FAILURES_KEPT;
 use invariants::Skip;
 use serde::{Deserialize, Serialize};
 
+use crate::activity::Activity;
 use crate::changed_lines::ChangedLines;
 use crate::compared_failure::ComparedFailure;
 use crate::counts::Counts;
@@ -78,6 +79,11 @@ pub struct Summary {
     pub skipped: Counts<String>,
     #[serde(default)]
     pub(crate) checks: StoredChecks,
+    #[serde(default, skip_serializing_if = "Activity::is_empty")]
+    pub(crate) activity: Activity,
+    /// The same for the compared seeds on the baseline.
+    #[serde(default, skip_serializing_if = "Activity::is_empty")]
+    pub(crate) baseline_activity: Activity,
     /// The seeds whose verdict [awaits](SeedResult::is_pending) the comparison with the baseline (unpatched) build of Kafka, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pending: Vec<SeedResult>,
@@ -161,6 +167,10 @@ impl Summary {
         summary.without_effect.clone_from(&result.without_effect);
         summary.hashes.insert(result.seed, vec![result.hash]);
         summary.coverage = Counts::of(result.seed, result.reached.iter().cloned());
+        summary.activity.clone_from(&result.activity);
+        if let Some(run) = &result.baseline {
+            summary.baseline_activity.clone_from(&run.activity);
+        }
         if result.has_diverged() {
             summary.add_diverged(result.seed);
         }
@@ -192,6 +202,8 @@ impl Summary {
         batch
             .doubts
             .extend(self.has_no_verdict().then_some(Doubt::Unchecked));
+        let builds = self.builds_never_active().into_iter();
+        batch.doubts.extend(builds.map(Doubt::NeverActive));
         batch
     }
 
@@ -205,10 +217,11 @@ impl Summary {
         self.changed_classes.values().max() == Some(&false)
     }
 
-    /// Whether nothing has failed, but the comparison with a baseline lacks the evidence for a pass.
+    /// Whether nothing has failed, but the runs on jars lack the evidence for a pass.
     pub fn has_no_verdict(&self) -> bool {
         self.failed == 0
             && (self.is_patch_untested()
+                || !self.builds_never_active().is_empty()
                 || self
                     .compared
                     .iter()
@@ -322,6 +335,8 @@ impl Summary {
         self.excused.merge(other.excused);
         self.switched_off.merge(other.switched_off);
         self.checks.merge(other.checks);
+        self.activity.merge(&other.activity);
+        self.baseline_activity.merge(&other.baseline_activity);
         self.diverged += other.diverged;
         self.add_diverged_seeds(other.diverged_seeds);
         self.output_kinds.merge(other.output_kinds);
@@ -455,6 +470,7 @@ fn without_details(result: &SeedResult) -> SeedResult {
         logged_faults: Vec::new(),
         outputs: None,
         checks: StoredChecks::default(),
+        activity: Activity::default(),
         ..result.clone()
     }
 }

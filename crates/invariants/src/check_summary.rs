@@ -33,6 +33,9 @@ pub struct CheckSummary {
     pub logged_faults: Vec<crate::LoggedFault>,
     /// The error of the JVM driver of a real Kafka node, if it failed. All other results of the run are then invalid.
     pub driver_failure: Option<String>,
+    /// The builds of Kafka on which a controller was started, each with whether one of them became active.
+    #[doc(hidden)]
+    pub real_builds: BTreeMap<releases::Release, bool>,
     /// In a run with Kafka's jars, what can be compared with another build.
     #[doc(hidden)]
     pub outputs: Option<Arc<Outputs>>,

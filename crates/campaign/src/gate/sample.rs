@@ -93,6 +93,7 @@ impl Summary {
     /// Adds the baseline's run of one of [`Self::uncompared_runs`].
     pub(super) fn add_baseline_run(&mut self, (seed, hash): (u64, u64), run: BuildRun) {
         self.uncompared.remove(&seed);
+        self.baseline_activity.merge(&run.activity);
         if run.hash != hash {
             self.add_diverged(seed);
         }

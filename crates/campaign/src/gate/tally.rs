@@ -87,11 +87,6 @@ fn undecided(all: &[Occurrence<'_>]) -> Option<ComparedFailure> {
         seeds: count(|run| run.build == PATCHED),
         baseline_seeds: count(|run| run.build == BASELINE),
         common_seeds: count(|run| run.build == PATCHED && run.is_common),
-        inherits_causes: causes().all(|cause| {
-            earlier
-                .iter()
-                .any(|other| other.likely_causes.contains(cause))
-        }),
         example_seed: example.seed,
         violation: violation.clone(),
         follows: follows.map(|first| first.signature.clone()),

@@ -98,6 +98,7 @@ fn run(signatures: &str) -> BuildRun {
     BuildRun {
         hash: 0,
         violations: records.collect(),
+        ..BuildRun::default()
     }
 }
 
@@ -141,19 +142,23 @@ fn pending_seeds_survive_serialization_and_fail_only_after_comparison() {
 }
 
 #[test]
-fn a_likely_known_cause_rules_out_a_regression_only_with_evidence() {
+fn a_known_cause_rules_out_a_regression_only_if_the_baseline_has_the_failure() {
     let mut result = compared(0, "abc", "");
     for violation in &mut result.violations[1..] {
         violation.likely_causes = vec!["MISSING-EPOCHS".to_owned()];
     }
-
-    let [_, mut known, mut inherited] = tally(&[result]).try_into().unwrap();
-    assert!(!known.is_possible_regression());
-    assert!(inherited.is_possible_regression());
-    known.search.failed = 2;
-    inherited.search.failed_on_other_build = 1;
-    assert!(known.is_possible_regression());
-    assert!(!inherited.is_possible_regression());
+    result.violations[2].known_bugs = vec!["MISSING-EPOCHS".to_owned()];
+    let mut failures = tally(&[result]);
+    assert!(
+        failures
+            .iter()
+            .all(crate::ComparedFailure::is_possible_regression)
+    );
+    let with_baseline = failures.iter_mut().map(|failure| {
+        failure.search.failed_on_other_build = 1;
+        failure.is_possible_regression()
+    });
+    assert_eq!(Vec::from_iter(with_baseline), [true, false, false]);
 }
 
 #[test]
@@ -166,21 +171,6 @@ fn accepting_a_signature_keeps_other_violations() {
     let accepted = AcceptedBugs::Exactly(names.into());
     assert_eq!(remove_accepted_signatures(&mut records, &accepted), ["a"]);
     assert_eq!(records, original[1..], "a resemblance is not accepted");
-}
-
-#[test]
-fn a_rare_failure_with_a_confirmed_cause_is_no_possible_regression() {
-    let mut results = vec![compared(0, "a", "")];
-    let violation = &mut results[0].violations[0];
-    violation.known_bugs = vec!["RECORD-AFTER-CHECKPOINT".to_owned()];
-    violation.likely_causes = violation.known_bugs.clone();
-    let [mut known] = tally(&results).try_into().unwrap();
-    known.search.failed = 2;
-    assert!(!known.is_possible_regression());
-
-    results.push(compared(1, "a", ""));
-    let [with_unnamed_seed] = tally(&results).try_into().unwrap();
-    assert!(with_unnamed_seed.is_possible_regression());
 }
 
 #[test]

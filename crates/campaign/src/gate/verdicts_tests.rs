@@ -10,7 +10,7 @@ use super::verdicts::{Builds, Comparison, Failures};
 use crate::jobs::Jobs;
 use crate::result::BuildRun;
 use crate::tests::summary_of;
-use crate::{Change, ComparedFailure, SeedResult, Summary, ViolationRecord};
+use crate::{Activity, Change, ComparedFailure, SeedResult, Summary, ViolationRecord};
 
 /// Each array is `[patched, baseline]`.
 #[derive(Default)]
@@ -20,6 +20,8 @@ struct Scripted {
     /// The failures of every rerun.
     reruns: [&'static str; 2],
     is_cached: bool,
+    /// Whether no controller becomes active.
+    is_dead: [bool; 2],
     baseline_runs: AtomicU64,
     /// The number of reruns and of shrunk failures.
     searches: AtomicU64,
@@ -47,6 +49,7 @@ impl Builds for Scripted {
         BuildRun {
             hash: 1,
             violations: records(self.seeds[seed as usize][1]),
+            activity: self.activity(1),
         }
     }
 
@@ -95,6 +98,10 @@ impl Scripted {
         }
     }
 
+    fn activity(&self, build: usize) -> Activity {
+        Activity::from_iter([("4.4.0+jars".to_owned(), !self.is_dead[build])])
+    }
+
     fn result(&self, seed: u64) -> SeedResult {
         let violations = records(self.seeds[seed as usize][0]);
         let is_uncompared = violations.is_empty() && !is_sampled(seed) && !self.is_cached;
@@ -104,6 +111,7 @@ impl Scripted {
             is_uncompared,
             baseline: (!is_uncompared).then(|| self.run_baseline(seed)),
             events: 5_000,
+            activity: self.activity(0),
             ..SeedResult::default()
         }
     }
@@ -229,4 +237,53 @@ fn a_failure_is_announced_at_its_first_seed_that_passes_on_the_baseline() {
         signatures
     });
     assert_eq!(announced, ["", "a", "b"]);
+}
+
+/// What was not checked has not passed.
+#[test]
+fn a_patch_passes_only_if_both_builds_work_and_the_baseline_has_each_of_its_failures() {
+    let mut rng = Rng::from_seed(4);
+    let (mut passes, mut doubts) = (0, 0);
+    for _ in 0..300 {
+        let name = *rng.pick(&["a", "A"]).unwrap();
+        let counts = [(); 3].map(|()| *rng.pick(&[0, 0, 1, 2, 20]).unwrap());
+        let kinds = [[name, ""], ["", name], [name, name]];
+        let failures: Vec<_> = kinds.into_iter().zip(counts).collect();
+        let reruns = *rng.pick(&[["", ""], [name, ""], [name, name]]).unwrap();
+        let is_dead = [(); 2].map(|()| *rng.pick(&[false, false, false, true]).unwrap());
+        let builds = Scripted {
+            is_dead,
+            ..Scripted::new(60, &failures, reruns)
+        };
+        let status = builds.compare(None).batch().conclusion().exit_status();
+        let is_only_on_patch = counts[0] > 0 && counts[1] + counts[2] == 0 && reruns[1].is_empty();
+        let case = format!("{failures:?} {reruns:?} {is_dead:?}");
+        if is_dead[0] || is_dead[1] && counts[2] > 0 || is_only_on_patch {
+            assert_ne!(status, 0, "{case}");
+            doubts += usize::from(status == 2);
+        } else if !is_dead[1] && counts[0] == 0 {
+            assert_eq!(status, 0, "{case}");
+            passes += 1;
+        }
+    }
+    assert!(passes > 20 && doubts > 20, "{passes} {doubts}");
+}
+
+#[test]
+fn a_search_without_a_baseline_needs_an_active_controller_on_each_build() {
+    for (seeds, status) in [([[true, false], [false, true]], 0), ([[true, false]; 2], 2)] {
+        let results = (0..).zip(seeds).map(|(seed, were_active)| SeedResult {
+            seed,
+            activity: ["a", "b"]
+                .map(str::to_owned)
+                .into_iter()
+                .zip(were_active)
+                .collect(),
+            ..SeedResult::default()
+        });
+        assert_eq!(
+            summary_of(results).batch().conclusion().exit_status(),
+            status
+        );
+    }
 }

@@ -111,6 +111,7 @@ pub(crate) fn run_sources(
     let doubts = outcomes::doubts_of(&unused_rules, &options);
     let unread = (unreadable_count > 0).then_some(Doubt::Unchecked);
     batch.doubts.extend(doubts.into_iter().chain(unread));
+    batch.doubts.extend(baseline::builds_never_active(&reports));
     if args.deny_warnings && !unused_rules.is_empty() {
         writeln!(console.err, "this fails because of --deny-warnings")?;
         batch.add_many((), RunKind::failed(FailureKey::default()), 0);

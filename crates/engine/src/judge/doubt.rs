@@ -14,6 +14,8 @@ pub enum Doubt {
     StoppedCheck(String),
     /// This injected bug or changed rule has changed no run.
     NoEffect(String),
+    /// No controller became active on this build of Kafka, so little of it has run.
+    NeverActive(String),
     /// A question about a real cluster is open. The text says which, and how to settle it.
     Open(String),
     /// Something that was asked for was not checked. The command's own text says what.
@@ -36,6 +38,10 @@ impl fmt::Display for Doubt {
             Doubt::NoEffect(id) => write!(
                 f,
                 "{id} changed no run, so nothing was learned about it. Choose runs that reach it"
+            ),
+            Doubt::NeverActive(build) => write!(
+                f,
+                "no controller became active on {build}, so nothing was learned about it. Fix what keeps it from starting, or choose runs in which it leads"
             ),
             Doubt::Open(question) => f.write_str(question),
             Doubt::Unchecked => f.write_str("not all that was asked for was checked"),

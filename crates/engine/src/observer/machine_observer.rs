@@ -89,6 +89,9 @@ impl MachineObserver<'_> {
                 self.machine.started_rules(),
             );
             if state.is_real {
+                self.observer
+                    .invariants
+                    .record_real_controller(release, false);
                 self.observer.invariants.skip_from(
                     self.now,
                     Skip::RealNode,
@@ -399,6 +402,10 @@ impl MachineObserver<'_> {
             // If leadership was lost or a fatal fault occurred, `i64::MAX` marks the records as never committed.
             let end_offset = node.next_write_offset();
             let end_offset = end_offset.filter(|_| !self.machine.is_halting());
+            if state.is_real && end_offset.is_some() {
+                let build = self.machine.started_rules().release;
+                self.observer.invariants.record_real_controller(build, true);
+            }
             let end_offset = end_offset.unwrap_or(i64::MAX);
             let decision = activation::decision(activation);
             let (text, source) = (decision.to_string(), decision.source);

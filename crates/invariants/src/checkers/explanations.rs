@@ -19,6 +19,12 @@ impl Invariants {
         self.mechanisms.on_start(node, release);
     }
 
+    /// Records that a controller on a build of Kafka was started, or has become active.
+    #[doc(hidden)]
+    pub fn record_real_controller(&mut self, build: Release, is_active: bool) {
+        *self.reports.summary.real_builds.entry(build).or_default() |= is_active;
+    }
+
     /// Records a callback from raft to a listener.
     #[doc(hidden)]
     pub fn record_callback(&mut self, node: NodeId, listener: Listener, callback: Callback) {

@@ -34,13 +34,15 @@ pub(super) fn headline(summary: &Summary, runs: &str) -> String {
         .filter(|failure| failure.result == Change::Undecided && failure.seeds > 0)
         .count() as u64;
     let failures = counted(count, "failure");
-    if summary.is_patch_untested() {
+    if !summary.builds_never_active().is_empty() {
+        format!("a build had no active controller in any of {runs}")
+    } else if summary.is_patch_untested() {
         format!("no verdict, because none of {runs} has loaded a changed class")
     } else if summary.has_no_verdict() {
         format!("no verdict after {runs}, which leave {failures} undecided")
     } else if count > 0 {
         format!(
-            "the patch adds no confirmed failure in {runs}; {failures} undecided and probably known"
+            "the patch adds no confirmed failure in {runs}; {failures} undecided, which the baseline has too"
         )
     } else if summary.excused.iter().any(|(name, _)| is_signature(name)) {
         format!("in {runs}, the patch adds no failure beyond those that --accept names")
@@ -180,6 +182,12 @@ fn entry(args: &ExploreArgs, summary: &Summary, failure: &ComparedFailure) -> Bl
     } else if failure.is_possible_regression() {
         section.push(Block::text(violation.to_string()));
         section.extend(advice(args, failure.example_seed));
+        let bugs = violation.known_bugs.join(",");
+        section.extend(
+            (!bugs.is_empty()).then(|| Block::command("to accept", format!("--accept {bugs}"))),
+        );
+    } else if !summary.builds_never_active().is_empty() {
+        section.push(Block::text(violation.to_string()));
     }
     // Whether an undecided failure is the patch's is unknown, so nobody can intend it.
     if failure.result == Change::Introduced {

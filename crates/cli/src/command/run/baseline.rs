@@ -2,6 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use campaign::Activity;
+use engine::judge::{Doubt, RunResult};
+use engine::observer::EventData;
 use engine::playback::{Options, ScenarioOutcome};
 use jvm::Jars;
 use releases::Release;
@@ -86,10 +89,15 @@ pub(super) fn compare(report: &mut RunReport, baseline: Release) -> Result<(), D
             }
             let mut load = search::file_loader(&report.loaded);
             outcome.remove_timing_mismatches(&baseline_scenario, &mut load);
-            (failures(&outcome), Likeness::of(&report.outcome, &outcome))
+            let likeness = Likeness::of(&report.outcome, &outcome);
+            (
+                failures(&outcome),
+                likeness,
+                Activity::of(&outcome.judgement),
+            )
         });
     crate::jars_args::check_drivers([baseline])?;
-    let (baseline_failures, likeness) = baseline_failures.map_err(|problem| {
+    let (baseline_failures, likeness, activity) = baseline_failures.map_err(|problem| {
         Diagnosis::new("the scenario cannot run on the baseline, so there is no comparison")
             .at(report.source.name.clone())
             .found(problem.message)
@@ -115,5 +123,36 @@ pub(super) fn compare(report: &mut RunReport, baseline: Release) -> Result<(), D
         _ => (!comparison.fixed.is_empty()).then_some(Change::Fixed),
     };
     report.likeness = Some(likeness);
+    report.baseline_activity = activity;
     Ok(())
+}
+
+/// The doubts about the builds on which no scenario had an active controller, with or without a baseline. A scenario that expects
+/// an exit or a violation has checked what it asks, and so has one that only the baseline fails.
+pub(super) fn builds_never_active(reports: &[RunReport]) -> Vec<Doubt> {
+    let (mut tested, mut baseline) = (Activity::default(), Activity::default());
+    for report in reports {
+        tested.merge(&Activity::of(&report.outcome.judgement));
+        baseline.merge(&report.baseline_activity);
+    }
+    let is_shared = |report: &RunReport| report.change == Some(Change::Shared);
+    let lacks_evidence = |report: &RunReport| {
+        let judgement = &report.outcome.judgement;
+        let summary = judgement.check_summary();
+        let mut entries = report.outcome.journal.iter();
+        let is_idle = judgement.result() == RunResult::Passed
+            && summary.process_exits.is_empty()
+            && !entries.any(|entry| matches!(entry.data, EventData::Activation(_)));
+        !summary.real_builds.is_empty()
+            && report.change != Some(Change::Fixed)
+            && (is_shared(report) || is_idle || judgement.result() == RunResult::KnownBug)
+    };
+    let mut builds = Vec::new();
+    if reports.iter().any(lacks_evidence) {
+        builds.extend(tested.never_active().cloned());
+    }
+    if reports.iter().any(is_shared) && baseline.never_active().next().is_some() {
+        builds.push("the baseline".to_owned());
+    }
+    builds.into_iter().map(Doubt::NeverActive).collect()
 }

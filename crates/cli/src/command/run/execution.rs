@@ -95,6 +95,7 @@ pub(crate) fn run_once(
         flags: String::new(),
         change: None,
         likeness: None,
+        baseline_activity: campaign::Activity::default(),
         jars: jar_releases.to_vec(),
         source,
         scenario,

@@ -43,6 +43,7 @@ pub(crate) struct RunReport {
     pub(crate) change: Option<Change>,
     /// `None` without `--baseline`.
     pub(crate) likeness: Option<super::likeness::Likeness>,
+    pub(crate) baseline_activity: campaign::Activity,
 }
 
 /// The runs of a scenario with other seeds.
