@@ -68,7 +68,13 @@ pub fn record(record: &VersionedRecord, secrets: Secrets) -> Value {
     };
     let mut fields = Fields::new(secrets);
     record.accept(&mut fields);
-    json!({ "type": record.record.type_name(), "version": record.version, "data": fields.finish() })
+    let mut data = fields.finish();
+    if let Some(field) =
+        scenario::token_id_field(&record.record).filter(|_| secrets != Secrets::Shown)
+    {
+        data[field] = "(redacted)".into();
+    }
+    json!({ "type": record.record.type_name(), "version": record.version, "data": data })
 }
 
 /// Converts a control record to JSON. As in a metadata record, `version` is a sibling of `data`.

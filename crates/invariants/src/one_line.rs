@@ -13,6 +13,8 @@ pub struct OneLineFormatter {
     position: Position,
     secrecy: Secrecy,
     pub(crate) ids: RandomIds,
+    /// A field that is redacted although its type declares it public.
+    pub secret_field: Option<&'static str>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -80,7 +82,11 @@ impl Visitor for OneLineFormatter {
         self.text.push_str(name);
         self.text.push_str(": ");
         self.position = Position::AfterName;
-        self.secrecy = secrecy;
+        self.secrecy = if self.secret_field == Some(name) {
+            Secrecy::Secret
+        } else {
+            secrecy
+        };
     }
 
     fn begin_array(&mut self, _len: usize) {

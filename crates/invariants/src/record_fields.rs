@@ -62,6 +62,13 @@ impl RecordFields {
         };
         _ = VersionedRecord::decode_traced(&value, &collector);
         let mut fields = collector.fields.into_inner();
+        let token_id = scenario::token_id_field(&record.record);
+        for field in fields
+            .iter_mut()
+            .filter(|field| Some(field.name) == token_id)
+        {
+            field.text = None;
+        }
         if let MetadataRecord::Config(config) = &record.record
             && let Some(field) = fields.iter_mut().find(|field| field.name == "resourceType")
         {

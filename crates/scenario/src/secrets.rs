@@ -6,10 +6,14 @@ use releases::{is_known_key, may_be_secret};
 
 use crate::action::{ClientAction, Declaration, MetadataRequest};
 use crate::condition::{Condition, Entity, Fact};
+use crate::embedded_secrets::{is_token_id, joined_line_start};
 use crate::old::parse_command_as_written;
 use crate::token::tokenize;
 use crate::verbs::declaration::NODE_GROUPS;
-use crate::{Command, Problem, Span, mask_urls};
+use crate::{Command, Problem, Span, is_secret, mask_urls, mask_value};
+
+/// The word for the ACLs of delegation tokens.
+const TOKEN_RESOURCE: &str = "delegation-token";
 
 /// Masks each value whose property may be a secret, and the credentials in URLs.
 ///
@@ -48,7 +52,8 @@ impl ClientAction {
     pub fn may_have_secret(&self, text: &str) -> bool {
         let mut configs = self.items().iter().flat_map(requested_configs);
         text.bytes().any(|byte| b"=\"'#/".contains(&byte))
-            || configs.any(|(key, _)| may_be_secret(key))
+            || configs.any(|(key, value)| is_secret(key, value))
+            || text.contains(TOKEN_RESOURCE)
     }
 }
 
@@ -98,8 +103,13 @@ fn mask_fact(fact: &mut Fact) {
         *value = if may_be_secret(key) {
             asterisks(value)
         } else {
-            mask_urls(value)
+            mask_value(value)
         };
+    } else if let Fact::Exists(entity, _) = fact
+        && let Entity::Acl(acl) = &mut **entity
+        && is_token_id(acl.resource_type, &acl.resource_name)
+    {
+        acl.resource_name = asterisks(&acl.resource_name);
     }
 }
 
@@ -141,6 +151,7 @@ fn continues_value(line: &str) -> bool {
 fn mask_command(line: &str) -> Option<String> {
     if !line.contains("set")
         && !line.contains("config")
+        && !line.contains(TOKEN_RESOURCE)
         && mask_heuristically(line, TextKind::Command) == line
     {
         return None;
@@ -157,12 +168,18 @@ fn mask_command(line: &str) -> Option<String> {
         {
             Some(key.len() + 1)
         }
-        _ => value_start(word, TextKind::Word),
+        _ => [value_start_in_word(word), joined_line_start(word)]
+            .into_iter()
+            .flatten()
+            .min(),
     };
     let mut has_secret = has_secret_condition;
+    let token_ids = token_ids(&command);
     for (key, value) in tokens.iter().zip(&tokens[1..]) {
         let pair = (key.kind.as_written(), value.kind.as_written());
-        if properties.contains(&pair) && may_be_secret(pair.0) {
+        if properties.contains(&pair) && may_be_secret(pair.0)
+            || [TOKEN_RESOURCE, "name"].contains(&pair.0) && token_ids.contains(&pair.1)
+        {
             mask(value.span.clone());
             has_secret = true;
         } else if let Some(start) = secret_start(&line[value.span.clone()]) {
@@ -194,6 +211,42 @@ fn properties(command: &Command) -> Vec<(&str, &str)> {
         (Some(inner), _) => properties(inner),
         (None, Some(request)) => request.items().iter().flat_map(requested_configs).collect(),
         (None, None) => Vec::new(),
+    }
+}
+
+/// The ids of the delegation tokens whose ACLs a command names.
+fn token_ids(command: &Command) -> Vec<&str> {
+    let requests = command.client_action().into_iter();
+    let requests = requests.flat_map(ClientAction::items);
+    let requested = requests.filter_map(|item| match item {
+        ClientAction::Metadata(request) => acl_resource(request),
+        _ => None,
+    });
+    let clauses = command.condition().into_iter().flat_map(|all| &all.clauses);
+    let resources = requested.chain(clauses.filter_map(|clause| compared_resource(&clause.fact)));
+    let ids = resources.filter_map(|(kind, name)| is_token_id(kind, name).then_some(name));
+    ids.chain(command.deferred().map_or_default(token_ids))
+        .collect()
+}
+
+fn acl_resource(request: &MetadataRequest) -> Option<(i8, &str)> {
+    match request {
+        MetadataRequest::Flawed(request, _) => acl_resource(request),
+        MetadataRequest::CreateAcl(acl) => Some((acl.resource_type, &acl.resource_name)),
+        MetadataRequest::DeleteAcls(filter) => {
+            Some((filter.resource_type, filter.resource_name.as_deref()?))
+        }
+        _ => None,
+    }
+}
+
+fn compared_resource(fact: &Fact) -> Option<(i8, &str)> {
+    match fact {
+        Fact::Quantified(_, fact) => compared_resource(fact),
+        Fact::Exists(entity, _) if let Entity::Acl(acl) = &**entity => {
+            Some((acl.resource_type, &acl.resource_name))
+        }
+        _ => None,
     }
 }
 
@@ -260,6 +313,10 @@ fn mask_heuristically(text: &str, kind: TextKind) -> String {
         }
         _ => mask_urls(text),
     }
+}
+
+pub(crate) fn value_start_in_word(word: &str) -> Option<usize> {
+    value_start(word, TextKind::Word)
 }
 
 /// The byte offset after the first key whose value may be a secret; `None` if there is no such key.

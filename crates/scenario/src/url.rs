@@ -27,11 +27,6 @@ pub fn mask_urls(text: &str) -> String {
     masked
 }
 
-/// Whether this value of a config may be a credential, or contain one.
-pub fn is_secret(key: &str, value: &str) -> bool {
-    releases::may_be_secret(key) || mask_urls(value) != value
-}
-
 #[cfg(test)]
 mod tests {
     use super::mask_urls;

@@ -46,6 +46,11 @@ impl Diagnosis {
         }
     }
 
+    /// The description, without the location and the advice.
+    pub fn message(&self) -> &str {
+        &self.message
+    }
+
     /// Sets the location of the error: a file, possibly with a line number or a byte position.
     #[must_use]
     pub fn at(mut self, location: impl fmt::Display) -> Self {

@@ -44,11 +44,20 @@ pub(crate) fn redact_batch(batch: &Batch) -> Option<Batch> {
     batch.data_records().ok()?;
     let mut bytes = batch.bytes().to_vec();
     for field in record_fields(batch).iter().flatten() {
-        // The id of a delegation token is masked too: it is the token's login name, and the input of its HMAC.
-        if field.is_hidden() || field.name == "tokenId" {
+        if field.is_hidden() {
             let value = &mut bytes[field.bytes.clone()];
             let varint_end = value.iter().position(|byte| byte & 0x80 == 0)?;
-            value[varint_end + 1..].fill(MASK); // Keep the length prefix.
+            let content = &mut value[varint_end + 1..]; // Keep the length prefix.
+            let mut digest = determinism::Digest::new();
+            digest.write_bytes(content);
+            content.fill(MASK);
+            // A controller refuses to replay two equal ACLs. The id of a token is random, so a digest does not reveal it.
+            if field.name == "resourceName" {
+                let digits = format!("{:016x}", digest.value());
+                for (byte, digit) in content.iter_mut().skip(1).zip(digits.bytes()) {
+                    *byte = digit;
+                }
+            }
         }
     }
     // The original CRC would let a reader verify guesses of a password.

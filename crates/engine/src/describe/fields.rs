@@ -46,7 +46,7 @@ fn fields_of(batch: &Batch, view: &RecordView) -> Vec<RecordField> {
         start: view.value_position,
         ..FieldCollector::default()
     };
-    let mut should_redact = true;
+    let (mut should_redact, mut token_id) = (true, None);
     if batch.is_control() {
         let key = view.key.as_deref().unwrap_or_default();
         let decoded = ControlRecord::decode_traced(key, value, &collector);
@@ -62,8 +62,12 @@ fn fields_of(batch: &Batch, view: &RecordView) -> Vec<RecordField> {
     } else if let Ok(decoded) = VersionedRecord::decode_traced(value, &collector) {
         should_redact = !matches!(&decoded.record, MetadataRecord::Config(config)
             if !is_secret(&config.name, config.value.as_deref().unwrap_or_default()));
+        token_id = scenario::token_id_field(&decoded.record);
     }
     for mut field in collector.fields.into_inner() {
+        if token_id == Some(field.name.as_str()) {
+            field.secrecy = Secrecy::Secret;
+        }
         if should_redact && field.is_hidden() {
             "(redacted)".clone_into(&mut field.value);
         } else {

@@ -124,6 +124,7 @@ fn describe(record: &VersionedRecord) -> String {
         }
         _ => {
             let mut fields = OneLineFormatter::default();
+            fields.secret_field = scenario::token_id_field(&record.record);
             record.accept(&mut fields);
             format!("{} {}", record.record.type_name(), fields.finish())
         }

@@ -16,7 +16,7 @@ use super::InspectReport;
 use super::file_report::{Content, FileReport, PositionedBatch};
 use super::source::SourceKind;
 use crate::json::{self, Secrets};
-use crate::misplaced_secret::{has_joined_line, has_secret_key};
+use crate::misplaced_secret::has_secret_key;
 
 /// A serializable report. Batches are converted one at a time to limit memory use.
 pub struct Document<'a> {
@@ -165,7 +165,7 @@ fn properties_json(file: &Properties, secrets: Secrets) -> Value {
     let mut redacted_keys = 0;
     let has_secret = has_secret_key(file.iter().map(|(key, _)| key));
     let entries = file.iter().map(|(key, value)| {
-        if secrets == Secrets::Shown || !(is_secret(key, value) || has_joined_line(key, value)) {
+        if secrets == Secrets::Shown || !is_secret(key, value) {
             return (key.to_owned(), value.into());
         }
         let key = if may_print_key(key, has_secret) {

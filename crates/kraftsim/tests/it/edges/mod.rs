@@ -2,6 +2,7 @@
 #![cfg(feature = "full-tests")]
 #![cfg(feature = "cli")]
 
+mod embedded_secrets;
 mod interruptions;
 mod output_files;
 mod secrets;

@@ -44,7 +44,7 @@ fn decode_base64(text: &str) -> Vec<u8> {
 }
 
 /// Searches for any part of the marker, through up to `depth` layers of base64 and gzip. Returns the match and the text before it.
-fn find_marker(bytes: &[u8], depth: u8) -> Option<String> {
+pub(super) fn find_marker(bytes: &[u8], depth: u8) -> Option<String> {
     let unpacked = gunzip(bytes);
     let text = String::from_utf8_lossy(unpacked.as_deref().unwrap_or(bytes));
     let may_be_base64 = |word: &&str| word.len() >= 16;
@@ -74,7 +74,7 @@ fn status_without_marker(dir: &Workdir, arguments: &str) -> i32 {
 }
 
 /// Runs a command, and returns the first marker in its stdout, stderr or HTML report. `ALL` in `arguments` expands to `ALL_LOGS`.
-fn find_leak(dir: &Workdir, arguments: &str) -> Option<String> {
+pub(super) fn find_leak(dir: &Workdir, arguments: &str) -> Option<String> {
     let (status, mut text) = dir.output(&arguments.replace("ALL", ALL_LOGS));
     assert!(matches!(status, 0 | 1), "{arguments}: {text}");
     if arguments.contains("--report page.html") {
@@ -84,7 +84,7 @@ fn find_leak(dir: &Workdir, arguments: &str) -> Option<String> {
     find_marker(text.as_bytes(), 3)
 }
 
-fn assert_no_leak(dir: &Workdir, command: &str, flag_sets: &[&str]) {
+pub(super) fn assert_no_leak(dir: &Workdir, command: &str, flag_sets: &[&str]) {
     for flags in flag_sets {
         let arguments = format!("{command} {flags}");
         assert_eq!(find_leak(dir, &arguments), None, "{arguments}");

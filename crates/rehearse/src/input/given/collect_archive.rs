@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use bytes::Bytes;
-use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, TreeContents};
+use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, SkippedEntry, TreeContents};
 use disk::{EntryKind, Via, path};
 use files::archive;
 use itertools::chain;
@@ -59,6 +59,18 @@ impl Members {
             return Err(format!("`{name}` is not a path in a log directory"));
         }
         Ok(())
+    }
+}
+
+/// What `collect` could not read on the host, or why its archive cannot be used. It is empty for any other file.
+pub fn missing_from_archive(file: &str) -> Vec<SkippedEntry> {
+    match CollectArchive::is_collect_archive(file).then(|| CollectArchive::open(file)) {
+        None => Vec::new(),
+        Some(Ok(archive)) => archive.unreadable(),
+        Some(Err(error)) => vec![SkippedEntry {
+            path: String::new(),
+            why: error.message().to_owned(),
+        }],
     }
 }
 
@@ -124,6 +136,7 @@ impl CollectArchive {
         for (index, directory) in archive.directories.iter_mut().enumerate() {
             members.fill(index, directory).map_err(corrupt)?;
         }
+        super::old::complete_masking(&mut archive);
         Ok(archive)
     }
 

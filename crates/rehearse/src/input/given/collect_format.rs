@@ -45,6 +45,9 @@ pub(super) struct CollectArchive {
     pub(super) collection: Collection,
     #[serde(default)]
     pub(super) masking: Masking,
+    /// Whether `masking` covers the secrets in public values too.
+    #[serde(default)]
+    pub(super) masks_public_values: bool,
     pub(super) configuration: Configuration,
     pub(super) directories: Vec<Directory>,
 }

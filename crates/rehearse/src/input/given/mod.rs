@@ -51,6 +51,7 @@ use scenario::moment;
 use storage_tool::ValueSource as _;
 use terminal::Diagnosis;
 
+pub use self::collect_archive::missing_from_archive;
 pub use self::container::image::Image;
 use self::directories::{Directories, Node};
 use self::node_files::NodeFile;

@@ -345,6 +345,7 @@ impl<'a> Writer<'a> {
                 _ => MASKED_NOTICE.to_owned(),
             },
             masking: collector.masking,
+            masks_public_values: true,
             collection,
             configuration: collector.configuration,
             directories: std::mem::take(&mut self.directories),

@@ -35,6 +35,8 @@ pub enum Masking {
 /// Masks the files of one or more nodes.
 pub(crate) struct Masker {
     has_checksums: bool,
+    /// Whether the values of secret fields and the credentials in URLs are masked already. A second checksum would differ.
+    has_masked_fields: bool,
     /// The checksum for each config and value, which is slow to compute on purpose.
     password_checksums: BTreeMap<(String, Vec<u8>), String>,
 }
@@ -44,7 +46,16 @@ impl Masker {
     pub(crate) fn new(masking: Masking) -> Option<Self> {
         (masking != Masking::None).then(|| Masker {
             has_checksums: masking == Masking::Hashed,
+            has_masked_fields: false,
             password_checksums: BTreeMap::new(),
+        })
+    }
+
+    /// Masks only the secrets in public values: joined lines, and the ids of tokens.
+    pub(crate) fn of_public_values(masking: Masking) -> Option<Self> {
+        Masker::new(masking).map(|masker| Masker {
+            has_masked_fields: true,
+            ..masker
         })
     }
 
@@ -85,14 +96,19 @@ impl Masker {
             Err(error) => return erase_unreadable_record(value, error.position()),
         };
         erase_unknown_tagged_fields(value, &fields);
+        let token_id = scenario::token_id_field(&record);
         for (role, bytes) in fields {
             match (role, &record) {
                 (Role::Secret, MetadataRecord::Config(config)) => {
                     self.mask_config(config, without_length(&mut value[bytes]));
                 }
-                (Role::Secret, _) => self.mask_key(without_length(&mut value[bytes])),
-                (Role::TokenId, _) => mask_token_id(without_length(&mut value[bytes])),
-                (Role::TagCount | Role::Public, _) => {}
+                (Role::Secret, _) if !self.has_masked_fields => {
+                    self.mask_key(without_length(&mut value[bytes]));
+                }
+                (Role::Public(name), _) if name.is_some() && name == token_id => {
+                    mask_token_id(without_length(&mut value[bytes]));
+                }
+                _ => {}
             }
         }
     }
@@ -102,16 +118,31 @@ impl Masker {
         if value.is_empty() || !scenario::is_secret(&config.name, text) {
             return;
         }
-        let checksum = self.has_checksums.then(|| {
-            let key = (config.name.clone(), value.to_vec());
-            let entry = self.password_checksums.entry(key);
-            entry.or_insert_with(|| checksum_digits(&config.name, value))
-        });
-        if releases::may_be_secret(&config.name) || text.len() != value.len() {
-            value.fill(MASK);
+        let is_whole = releases::may_be_secret(&config.name) || text.len() != value.len();
+        let masked = if is_whole {
+            vec![MASK; value.len()]
         } else {
-            value.copy_from_slice(scenario::mask_urls(text).as_bytes());
+            scenario::mask_urls(text).into_bytes()
+        };
+        if !self.has_masked_fields && (is_whole || masked != value) {
+            self.replace(&config.name, value, &masked);
         }
+        let start = scenario::embedded_secrets::secret_start(text);
+        if let Some(start) = start.filter(|start| !is_whole && *start < value.len()) {
+            let rest = &mut value[start..];
+            self.replace(&config.name, rest, &vec![MASK; rest.len()]);
+        }
+    }
+
+    /// Overwrites a value of the config `name`, and adds its checksum.
+    fn replace(&mut self, name: &str, value: &mut [u8], masked: &[u8]) {
+        let checksum = self.has_checksums.then(|| {
+            let entry = self
+                .password_checksums
+                .entry((name.to_owned(), value.to_vec()));
+            entry.or_insert_with(|| checksum_digits(name, value))
+        });
+        value.copy_from_slice(masked);
         add_checksum(value, checksum.map_or("", |digits| digits));
     }
 
@@ -161,15 +192,22 @@ fn without_length(field: &mut [u8]) -> &mut [u8] {
 
 /// Keeps the type and the version, and the fields before the error if no record of this type has secrets.
 fn erase_unreadable_record(value: &mut [u8], error_at: usize) {
-    use RecordKind::{Config, DelegationToken, RemoveDelegationToken, UserScramCredential};
+    use RecordKind::{
+        AccessControlEntry, Config, DelegationToken, RemoveDelegationToken, UserScramCredential,
+    };
     let mut reader = Reader::new(value);
     let [_, api_key, _] = [(); 3].map(|()| reader.uvarint(&VARINT).ok());
     let kept = match api_key.and_then(RecordKind::from_api_key) {
         // The frame version is wrong.
         _ if error_at == 0 => 1,
-        None | Some(Config | UserScramCredential | DelegationToken | RemoveDelegationToken) => {
-            reader.position()
-        }
+        None
+        | Some(
+            AccessControlEntry
+            | Config
+            | UserScramCredential
+            | DelegationToken
+            | RemoveDelegationToken,
+        ) => reader.position(),
         Some(_) => reader.position().max(error_at),
     };
     let kept = kept.min(value.len());
@@ -228,9 +266,9 @@ fn erase_headers(rest: &mut [u8]) -> usize {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Role {
-    Public,
+    /// It has a name if it is a field of a struct.
+    Public(Option<&'static str>),
     Secret,
-    TokenId,
     /// The number of a struct's tagged fields, which follow it.
     TagCount,
 }
@@ -249,9 +287,9 @@ impl FieldTrace for Trace {
     ) {
         let role = match path {
             _ if secrecy == Secrecy::Secret => Role::Secret,
-            Path::Field(_, "tokenId") => Role::TokenId,
             Path::Field(_, "tagged fields") => Role::TagCount,
-            _ => Role::Public,
+            Path::Field(_, name) => Role::Public(Some(name)),
+            _ => Role::Public(None),
         };
         self.0.borrow_mut().push((role, bytes));
     }
