@@ -7,6 +7,7 @@
 
 mod aliases;
 mod broker_outcome;
+mod client_settings;
 mod command_runner;
 mod command_step;
 mod config_override;
@@ -50,9 +51,10 @@ mod trial;
 pub mod verdict;
 
 pub use broker_outcome::{Availability, BrokerOutcome, OldBroker, PartitionList};
+pub use client_settings::ClientSettings;
 pub use facts::{QuorumFacts, level_name, supported_range};
 pub use inventory::{
-    Audit, DamageKind, Entity, FileDamage, Inventory, Skew, catch_up, entity_list,
+    Audit, DamageKind, Entity, FileDamage, Inventory, Skew, catch_up, entity_list, log_damage,
 };
 pub use loss::{Loss, LossCause};
 pub use messages::{

@@ -1,16 +1,20 @@
 //! `kraftsim inspect`: shows the content of the files in a metadata directory.
 
+mod completeness;
+
 use clap::Args;
 use disk::tree::Budget;
+use files::inspect::Document;
 use files::inspect::diff::{Comparison, align_paths};
 use files::inspect::text::{self, Verbosity};
-use files::inspect::{Document, inspect};
 use files::json::{self, Secrets};
 use terminal::{CommandError, Console, Detail, Exit};
 
+use self::completeness::inspect;
 use crate::output_args::{OutputArgs, OutputFormat};
 
 const AFTER_HELP: &str = "\
+A log counts as damaged if its own folder shows that records are missing. Only `diagnose` compares the logs of several nodes.\n\n\
 Exit status: 0 everything was read and nothing is damaged, with --diff: and nothing differs; 1 damage, or a difference; 2 bad usage, \
 or an input that cannot be read completely: the unread parts are listed first, and nothing can be concluded from missing data. \
 docs/limits.md says how much is read at most.";

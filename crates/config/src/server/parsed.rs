@@ -179,7 +179,7 @@ impl ServerConfig {
 
     /// The listener settings for outgoing connections to controllers. If the node does not bind that listener (a broker), the
     /// protocol comes from the protocol map (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
-    pub(crate) fn controller_channel(&self) -> Option<Listener> {
+    pub fn controller_channel(&self) -> Option<Listener> {
         let name = self.controller_listener_names.first()?;
         if let Some(listener) = self.listener(name) {
             return Some(listener.clone());

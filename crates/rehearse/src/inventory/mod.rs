@@ -54,6 +54,7 @@ pub(crate) use self::recorded::Recorded;
 pub(crate) use self::relation::Relation;
 pub use self::salvage::{DamageKind, FileDamage};
 pub(super) use self::stored_log::StoredLog;
+pub use self::stored_log::log_damage;
 use super::messages::{CopySummaries, Metadata, Partitions, Segments};
 use super::plan::{Plan, PlannedNode};
 use crate::config_override::Author;

@@ -84,6 +84,18 @@ pub(super) fn files_by_offset(
     files
 }
 
+/// The damage that the files of the metadata log in `folder` show together, such as a segment that is missing or was emptied.
+#[doc(hidden)]
+pub fn log_damage(disk: &SimDisk, folder: &str) -> Vec<FileDamage> {
+    let id = meta_property_in(disk, path::parent(folder), "node.id");
+    let log = StoredLog {
+        node: NodeId(id.and_then(|id| id.trim().parse().ok()).unwrap_or(-1)),
+        is_configured: true,
+        ..StoredLog::default()
+    };
+    log.with_files(disk, folder).damage
+}
+
 impl StoredLog {
     /// Reads the log `name` in `dir`. Returns `None` if it has no files and is not the configured log.
     pub(crate) fn read(config: &NodeConfig, disk: &SimDisk, dir: &str, name: &str) -> Option<Self> {
@@ -93,7 +105,7 @@ impl StoredLog {
         if !is_configured && !has_files(disk, &folder) {
             return None;
         }
-        let mut log = StoredLog {
+        let log = StoredLog {
             node: config.node_id(),
             dir: dir.to_owned(),
             name: name.to_owned(),
@@ -102,24 +114,28 @@ impl StoredLog {
             cluster_id: meta_property_in(disk, dir, "cluster.id"),
             ..StoredLog::default()
         };
-        let segments = files_by_offset(disk, &folder, ".log");
+        Some(log.with_files(disk, &folder))
+    }
+
+    fn with_files(mut self, disk: &SimDisk, folder: &str) -> Self {
+        let segments = files_by_offset(disk, folder, ".log");
         for (index, (base, file, bytes)) in segments.iter().enumerate() {
-            log.read_segment(*base, file, bytes, index + 1 == segments.len());
+            self.read_segment(*base, file, bytes, index + 1 == segments.len());
         }
-        let log_end = log.end;
-        log.read_snapshots(disk, &folder);
-        log.read_renamed_segments(disk, &folder, log_end);
-        let files = disk.files_in(&folder);
-        let copies = files.filter(|file| log.may_lack_content_of(file.name, || file.content()));
-        log.unloaded_copies = copies.map(|file| path::join(&folder, file.name)).collect();
-        log.check_offset_range(disk, &folder, segments.first().map(|(base, ..)| *base));
+        let log_end = self.end;
+        self.read_snapshots(disk, folder);
+        self.read_renamed_segments(disk, folder, log_end);
+        let files = disk.files_in(folder);
+        let copies = files.filter(|file| self.may_lack_content_of(file.name, || file.content()));
+        self.unloaded_copies = copies.map(|file| path::join(folder, file.name)).collect();
+        self.check_offset_range(disk, folder, segments.first().map(|(base, ..)| *base));
         if let Some((base, _, bytes)) = segments.last() {
-            let last_index = files_by_offset(disk, &folder, ".index").pop();
-            log.may_lack_last_segment = last_index.is_some_and(|(offset, ..)| offset > *base)
-                || log.snapshot_end() > log_end.max(*base)
-                || bytes.is_empty() && log.snapshot_end() < *base;
+            let last_index = files_by_offset(disk, folder, ".index").pop();
+            self.may_lack_last_segment = last_index.is_some_and(|(offset, ..)| offset > *base)
+                || self.snapshot_end() > log_end.max(*base)
+                || bytes.is_empty() && self.snapshot_end() < *base;
         }
-        Some(log)
+        self
     }
 
     pub(crate) fn folder(&self) -> String {
