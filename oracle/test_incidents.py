@@ -452,7 +452,7 @@ class Files(unittest.TestCase):
     def test_diagnose_gets_only_the_release_and_the_archives(self) -> None:
         self.examined('if [ "$1" = collect ]; then touch "$5"; else echo "$@" in * > ../call; fi')
         archives = "host-1.tar.gz host-2.tar.gz host-3.tar.gz"
-        self.assertEqual((self.folder / "call").read_text(), f"diagnose --on 3.9.2 {archives} --accept KAFKA-18106 --json in {archives}\n")
+        self.assertEqual((self.folder / "call").read_text(), f"diagnose --on 3.9.2 {archives} --json in {archives}\n")
 
 
 class Pasting(unittest.TestCase):

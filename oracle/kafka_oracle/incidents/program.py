@@ -36,10 +36,9 @@ def diagnose_archives(kraftsim: Path, folder: Path, release: str) -> Json:
 
 
 def diagnose(kraftsim: Path, folder: Path, arguments: list[str]) -> Json:
-    # Most restarts of killed brokers on 3.9 hit this bug, and their procedures should be tried on real Kafka too.
     # Running nodes are always collected, so a plain directory is that of a stopped node.
     state = ["--assume", "stopped"] if "-c" in arguments and "--live-copies" not in arguments else []
-    done = call(kraftsim, folder, "diagnose", *arguments, *state, "--accept", "KAFKA-18106", "--json")
+    done = call(kraftsim, folder, "diagnose", *arguments, *state, "--json")
     if done.returncode not in (0, 1) or not done.stdout.startswith("{"):
         raise NoVerdictError(done)
     (folder / "diagnose.json").write_text(done.stdout)

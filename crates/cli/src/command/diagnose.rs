@@ -10,10 +10,10 @@ use std::path::PathBuf;
 use clap::Args;
 use engine::describe::counted;
 use records::NodeId;
-use rehearse::Workers as _;
 use rehearse::input::given::InputNode;
 use rehearse::recovery::{Deployment, Diagnosis, Setting, Syntax};
 use rehearse::verdict::ProblemKind;
+use rehearse::{ClientSettings, Workers as _};
 use serde_json::json;
 use terminal::{CommandError, Console, Exit};
 use viewer::summary::Block;
@@ -96,7 +96,8 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
         console.print_blocks(&[commands(&diagnosis, number)?])?;
         return Ok(exit_status(&batch));
     }
-    let summary = answer::summary(&cluster, &diagnosis);
+    let mut summary = answer::summary(&cluster, &diagnosis);
+    cluster::add_client_settings(&mut summary, &ClientSettings::of(diagnosis.verdict.plan));
     let verdict = CommandOutcome::new("diagnose", &batch, &summary);
     let document = || joined([json!(diagnosis), cluster::when_copied(&cluster)]);
     args.output.give(console, &verdict, document)

@@ -57,6 +57,10 @@ fn report(
         builds.check_jars_ran()?;
     }
     let mut summary = answer::summary(cluster, runs, verdicts);
+    cluster::add_client_settings(
+        &mut summary,
+        &rehearse::ClientSettings::of(verdicts[0].plan),
+    );
     // Write errors are returned only after the results have been printed.
     let mut write = || export::write(prepared, runs, &summary, console);
     // These files need further runs. After an interruption, they are those of the partial result.

@@ -77,11 +77,13 @@ pub struct Procedure {
     pub trial: Trial,
     /// The brokers whose replicas are all gone.
     pub lost_brokers: Vec<NodeId>,
+    /// The known bugs in its runs that any start of the given files can hit, unless the user has accepted them.
+    pub risks: BTreeSet<&'static str>,
     claim: Claim,
     leaves_offline: bool,
     /// What the procedure does to `min.insync.replicas`, if it bootstraps a cluster with eligible leader replicas.
     overrides: Overrides,
-    /// The accepted violations in the runs of the procedure, each with the known bugs that cause it.
+    /// The violations in the runs of the procedure, each with the known bugs that cause it.
     violations: Vec<(Vec<&'static str>, Violation)>,
     /// The running nodes that it stops.
     stopped_nodes: Vec<NodeId>,
@@ -104,6 +106,7 @@ impl<'a> Diagnosis<'a> {
             inputs,
             known_ids: KnownIds::of(inputs, &facts),
             baseline: &baseline,
+            plain_start: violations::PlainStart::of(&verdict, &baseline),
             baseline_exits: rejection::exited_nodes(results),
             is_baseline_healthy: is_healthy(results)
                 && inputs.check.faults.is_empty()
@@ -310,6 +313,7 @@ impl Procedure {
             trial,
             overrides: candidate.overrides.clone(),
             violations: candidate.violations.all.clone(),
+            risks: candidate.violations.risks.clone(),
             lost_brokers: partitions.empty_brokers(&schedule.placement),
         }
     }
@@ -373,7 +377,15 @@ impl Procedure {
         violations.flat_map(|(bugs, _)| bugs.clone()).collect()
     }
 
-    /// The accepted violations in the runs of the procedure, its side effects on the brokers' settings, and how to avoid these.
+    /// What each of the [`Self::risks`] can do.
+    pub fn describe_risks(&self) -> impl Iterator<Item = String> {
+        self.risks.iter().map(|bug| {
+            let harm = releases::harm(bug).map_or("", |harm| harm.sentence);
+            format!("any start of these files can hit {bug}, and so can this procedure. {harm} `kraftsim explain {bug}` has more.")
+        })
+    }
+
+    /// The risks and the violations in the runs of the procedure, its side effects on the brokers' settings, and how to avoid these.
     pub fn warnings(&self) -> Vec<String> {
         let changes = &self.overrides.of_given_brokers;
         let remedy = config_override::remedy(changes, true);
@@ -381,7 +393,9 @@ impl Procedure {
         let violations = self.violations.iter().cloned();
         let violations = violations
             .flat_map(|(bugs, violation)| ProblemKind::KnownBug(bugs, violation).details());
-        violations
+        self.describe_risks()
+            .map(|risk| format!("risk: {risk}"))
+            .chain(violations)
             .chain(changes.iter().map(ToString::to_string))
             .chain(remedy.map(|remedy| format!("what to do: {remedy}")))
             .chain(unchecked.map(|part| format!("not checked: {part}")))

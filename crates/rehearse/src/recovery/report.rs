@@ -28,7 +28,7 @@ impl Serialize for Diagnosis<'_> {
             })
         });
         let tools = self.tools().iter().map(|tool| (tool.command, &tool.lines));
-        let document = json!({
+        let mut document = json!({
             "verdict": self.verdict.report_with(&self.headline(), self.first_line()),
             "now": self.now,
             "findings": Vec::from_iter(findings),
@@ -41,6 +41,7 @@ impl Serialize for Diagnosis<'_> {
             "majority_holds_up_to": self.majority_end(),
             "tools": BTreeMap::from_iter(tools),
         });
+        crate::ClientSettings::of(self.verdict.plan).add_to_json(&mut document);
         document.serialize(serializer)
     }
 }
@@ -63,6 +64,9 @@ fn procedure(procedure: &Procedure) -> Value {
     let (overrides, warnings) = (&procedure.overrides.of_given_brokers, procedure.warnings());
     if !overrides.is_empty() {
         report["overrides"] = json!(overrides);
+    }
+    if !procedure.risks.is_empty() {
+        report["risks"] = json!(procedure.risks);
     }
     if !warnings.is_empty() {
         report["warnings"] = json!(warnings);

@@ -11,7 +11,7 @@ use super::rejection::{RejectedProcedure, Rejection, findings_of};
 use super::runner::Runner;
 use super::schedule::{BrokerDelay, RunningNodes, Schedule};
 use super::step::{BackupScope, ProcedureStep};
-use super::violations::KnownViolations;
+use super::violations::{KnownViolations, PlainStart};
 use crate::config_override::Overrides;
 use crate::diagnose::{Finding, ProcedureKind, RecoveryProcedure, Trial};
 use crate::lists::find_or_push;
@@ -74,6 +74,7 @@ pub(super) struct Search<'a> {
     pub(super) known_ids: KnownIds,
     /// A summary of the runs without any repair.
     pub(super) baseline: &'a Trial,
+    pub(super) plain_start: PlainStart,
     /// The nodes that exit in those runs.
     pub(super) baseline_exits: Vec<NodeId>,
     /// Whether the cluster is healthy without a procedure, and its files are neither damaged nor contradictory.
@@ -265,7 +266,13 @@ impl Search<'_> {
             is_healthy(&results)
                 && is_harmless(&Trial::of(&results))
                 && known
-                    .add(self.inputs, schedule, &schedule.plan, &others, &results)
+                    .add(
+                        (self.inputs, &self.plain_start),
+                        schedule,
+                        &schedule.plan,
+                        &others,
+                        &results,
+                    )
                     .is_ok()
                 && known.rejection().is_none()
         };
@@ -383,7 +390,7 @@ impl Search<'_> {
     }
 }
 
-/// Removes the procedures that hit a known bug which is not accepted, and those that lose more than one of them. This follows the
+/// Removes the procedures that bring in a known bug which is not accepted, and those that lose more than one of them. This follows the
 /// choice of the least destructive procedures, so that such a bug never makes a worse one the advice.
 pub(super) fn remove_unaccepted(
     verified: &mut Vec<VerifiedProcedure>,

@@ -156,13 +156,19 @@ impl Search<'_> {
         }
         let mut trial = Trial::of(&results);
         let mut violations = KnownViolations::default();
-        violations.add(self.inputs, schedule, &schedule.plan, &[], &results)?;
+        violations.add(
+            (self.inputs, &self.plain_start),
+            schedule,
+            &schedule.plan,
+            &[],
+            &results,
+        )?;
         if !self.logs_agree && !trial.loses_metadata() {
             for Plan { order, .. } in procedure.with_each_majority_first(self.plan()) {
                 let mut plan = schedule.plan.clone();
                 plan.order = order;
                 let run = run(&plan, 1)?;
-                violations.add(self.inputs, schedule, &plan, &[], &run)?;
+                violations.add((self.inputs, &self.plain_start), schedule, &plan, &[], &run)?;
                 let majority_trial = Trial::of(&run);
                 if majority_trial.always_has_leader() || majority_trial.loses_metadata() {
                     results.groups.extend(run.groups);

@@ -1,30 +1,87 @@
 //! Decides whether the violations in the runs of a procedure rule it out.
 
+use std::collections::BTreeSet;
+
 use invariants::{Breach, Symptom, Violation};
 use itertools::Itertools as _;
 
 use super::execution::run_once;
 use super::rejection::Rejection;
 use super::schedule::Schedule;
-use crate::verdict::{Causes, Inputs};
+use super::step::ProcedureStep;
+use crate::diagnose::Trial;
+use crate::verdict::{Causes, Inputs, ProblemKind, Verdict};
 use crate::{Loss, Plan, PlannedNode, RunResults};
 
 /// The invariant that an unexpected exit violates.
 const EXIT: &str = "EXIT-1";
 
+/// What can go wrong when a broker registers again. That follows from the given records, and no edit of a file brings it about.
+const SYMPTOMS_OF_A_RETURN: [Symptom; 5] = [
+    Symptom::ReplacedBrokerStays,
+    Symptom::ElrMemberDropped,
+    Symptom::ElrMemberNotAdded,
+    Symptom::FencedLeaderElected,
+    Symptom::DeadSessionBlocks,
+];
+
+/// What a start of the given files without any repair says about known bugs.
+pub(super) struct PlainStart {
+    /// The bugs that it hits, or that the files predict.
+    bugs: BTreeSet<String>,
+    /// Whether a controller or a node does not work in it, so that it ends before it can hit those of a returning broker.
+    ends_early: bool,
+}
+
+impl PlainStart {
+    pub(super) fn of(verdict: &Verdict<'_>, baseline: &Trial) -> Self {
+        let hit = verdict.known_bugs();
+        let mut bugs: BTreeSet<_> = hit.iter().map(|(name, _)| name.to_owned()).collect();
+        bugs.extend(
+            verdict
+                .kinds()
+                .filter_map(ProblemKind::known_bug)
+                .map(str::to_owned),
+        );
+        PlainStart {
+            bugs,
+            ends_early: !baseline.always_has_leader() || !baseline.unhealthy_nodes.is_empty(),
+        }
+    }
+
+    /// Whether any start of the files can have this violation. `without_requests` has those of the procedure's edits and starts alone.
+    fn shares(
+        &self,
+        violation: &Violation,
+        bugs: &[&str],
+        without_requests: impl FnOnce() -> Vec<Violation>,
+    ) -> bool {
+        let symptom = violation.breach.symptom();
+        let is_same = |other: &Violation| other.breach.symptom() == symptom;
+        bugs.iter().all(|bug| self.bugs.contains(*bug))
+            || self.ends_early
+                && SYMPTOMS_OF_A_RETURN.contains(&symptom)
+                && without_requests().iter().any(is_same)
+    }
+}
+
 /// The violations of a procedure that known bugs cause, each with the names of these bugs.
 #[derive(Clone, Debug, Default)]
 pub(super) struct KnownViolations {
     pub(super) all: Vec<(Vec<&'static str>, Violation)>,
-    /// The id of a violated invariant whose bugs the user has not accepted.
+    /// The bugs that any start of the files can hit, and that the user has not accepted. Withholding the procedure would not avoid them.
+    pub(super) risks: BTreeSet<&'static str>,
+    /// The id of a violated invariant whose bugs the procedure brings in, and the user has not accepted.
     unaccepted: Option<&'static str>,
+    brought_in: BTreeSet<&'static str>,
 }
 
 impl KnownViolations {
     /// Why the procedure is not offered, unless the user accepts every bug.
     pub(super) fn rejection(&self) -> Option<Rejection> {
         let id = self.unaccepted?;
-        let bugs = self.all.iter().flat_map(|(bugs, _)| bugs.clone());
+        let all = self.all.iter().flat_map(|(bugs, _)| bugs.clone());
+        let bugs = all.filter(|bug| self.brought_in.contains(bug) || !self.risks.contains(bug));
         Some(Rejection::KnownBugs(id, bugs.sorted().dedup().collect()))
     }
 
@@ -32,7 +89,7 @@ impl KnownViolations {
     /// arguments of those runs.
     pub(super) fn add(
         &mut self,
-        inputs: &Inputs,
+        (inputs, plain_start): (&Inputs, &PlainStart),
         schedule: &Schedule,
         plan: &Plan,
         running: &[records::NodeId],
@@ -57,10 +114,31 @@ impl KnownViolations {
                 if !causes.are_known() {
                     return Err(Rejection::Violation(violation.id));
                 }
-                if !causes.are_accepted() {
-                    self.unaccepted.get_or_insert(violation.id);
-                }
                 let (bugs, mut listed) = (causes.names(), self.all.iter());
+                let without_requests = || {
+                    let mut starts = schedule.clone();
+                    starts.steps.retain(|step| {
+                        !matches!(step, ProcedureStep::Request(_) | ProcedureStep::Elect(_))
+                    });
+                    if starts.steps.len() == schedule.steps.len() {
+                        return violations.clone();
+                    }
+                    run_once(
+                        &inputs.inventory,
+                        &starts,
+                        &plan.with_seed(run.seed),
+                        running,
+                    )
+                    .violations
+                };
+                let is_settled =
+                    causes.are_accepted() || bugs.iter().all(|bug| self.risks.contains(bug));
+                if !is_settled && plain_start.shares(violation, &bugs, without_requests) {
+                    self.risks.extend(&bugs);
+                } else if !is_settled {
+                    self.unaccepted.get_or_insert(violation.id);
+                    self.brought_in.extend(&bugs);
+                }
                 if !listed.any(|(others, other)| *others == bugs && other.id == violation.id) {
                     self.all.push((bugs, violation.clone()));
                 }

@@ -78,7 +78,7 @@ impl Verdict<'_> {
         let parts = self.not_checked.iter();
         let not_checked = parts.map(|part| json!({"kind": part.name(), "text": part.to_string()}));
         let [now, after_start, compared] = self.answers_with(prediction);
-        VerdictReport(json!({
+        let mut report = json!({
             "result": self.result().map(RunResult::name),
             "status": self.status(),
             "exit_status": self.exit_status(),
@@ -97,7 +97,9 @@ impl Verdict<'_> {
             "problems": Vec::from_iter(problems.map(|problem| self.problem_report(problem))),
             "not_checked": Vec::from_iter(not_checked),
             "notes": Vec::from_iter(self.notes.iter().chain(&self.minor_notes)),
-        }))
+        });
+        crate::ClientSettings::of(self.plan).add_to_json(&mut report);
+        VerdictReport(report)
     }
 
     fn problem_report(&self, problem: &Problem) -> Value {

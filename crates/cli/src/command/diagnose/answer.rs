@@ -265,6 +265,11 @@ fn recovery(diagnosis: &Diagnosis) -> Vec<Block> {
     let condition = procedure.only_if.iter();
     blocks.extend(condition.map(|text| Block::step("but only if", text)));
     blocks.push(Block::step("result", procedure.outcome()));
+    blocks.extend(
+        procedure
+            .describe_risks()
+            .map(|risk| Block::step("risk", risk)),
+    );
     let hint = "add `--procedure 1` to print them, host by host";
     blocks.push(Block::step("commands", hint));
     if let Some(why) = withholding_reason(diagnosis) {

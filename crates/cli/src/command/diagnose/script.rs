@@ -37,7 +37,11 @@ pub(super) fn of_procedure(diagnosis: &Diagnosis, procedure: &Procedure) -> Bloc
         .into_iter()
         .chain(assumptions.map(|assumption| format!("It is assumed that {assumption}.")))
         .chain(procedure.warnings());
-    let comments = comments.map(|text| line(Tone::Warning, format!("# {text}")));
+    let settings = rehearse::ClientSettings::of(diagnosis.verdict.plan);
+    let comments = comments.map(|mut text| {
+        settings.add_to(&mut text);
+        line(Tone::Warning, format!("# {text}"))
+    });
     Block::Lines(comments.chain(script_lines(&procedure.commands)).collect())
 }
 
@@ -60,6 +64,15 @@ fn header(steps: &[Instruction]) -> Vec<Line> {
     let mut lines = vec![line(Tone::Faint, format!("{WHERE_TO_RUN} {folder}"))];
     if !tools(steps).is_empty() {
         lines.push(line(Tone::Faint, TOOLS_ON_PATH));
+    }
+    let settings = steps
+        .iter()
+        .filter_map(|step| Some((step.client_settings?, step.node?)));
+    for (variable, node) in settings.collect::<BTreeSet<_>>() {
+        let text = format!(
+            "# A listener is secured: on the host of node {node}, first set {variable} to the file with your client settings for it."
+        );
+        lines.push(line(Tone::Warning, text));
     }
     if steps
         .iter()
@@ -93,7 +106,9 @@ fn script_lines(instructions: &[Instruction]) -> Vec<Line> {
         let mut stage = stage.to_vec();
         while let Some(node) = stage.first().map(|step| step.node) {
             let of_node: Vec<_> = stage.extract_if(.., |step| step.node == node).collect();
-            lines.extend(block(&of_node, done));
+            let on_host = instructions.iter().filter(|step| step.node == node);
+            let settings = on_host.filter_map(|step| step.client_settings).collect();
+            lines.extend(block(&of_node, done, &settings));
         }
         rest = later;
     }
@@ -115,8 +130,9 @@ fn stage_length(steps: &[Instruction]) -> usize {
     stage.iter().rposition(has_command).unwrap_or(0) + 1
 }
 
-/// The instructions of one node. Unless `done` is 0, the commands run only if `DONE` has that value.
-fn block(steps: &[Instruction], done: usize) -> Vec<Line> {
+/// The instructions of one node. Unless `done` is 0, the commands run only if `DONE` has that value. `settings` has the variables
+/// that any block of this node needs, so that the first change on a host is not made without them.
+fn block(steps: &[Instruction], done: usize, settings: &BTreeSet<&str>) -> Vec<Line> {
     let first = steps.iter().position(has_command);
     let (Some(first), Some(last)) = (first, steps.iter().rposition(has_command)) else {
         return commented(steps);
@@ -152,6 +168,12 @@ fn block(steps: &[Instruction], done: usize) -> Vec<Line> {
     for tool in tools(steps) {
         let check = format!(
             r#"command -v {tool} >/dev/null || {{ echo "nothing was changed: {tool} is not on the PATH" >&2; exit 1; }}"#
+        );
+        lines.push(line(Tone::Faint, check));
+    }
+    for variable in settings {
+        let check = format!(
+            r#"[ -r "${{{variable}:?nothing was changed: set it to the file with your client settings}}" ] || {{ echo "nothing was changed: cannot read the file in {variable}" >&2; exit 1; }}"#
         );
         lines.push(line(Tone::Faint, check));
     }

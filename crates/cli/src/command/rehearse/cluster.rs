@@ -6,11 +6,12 @@ use engine::describe::nodes;
 use itertools::Itertools as _;
 use itertools::join;
 use records::NodeId;
+use rehearse::ClientSettings;
 use rehearse::input::rehearsal::{ClusterFiles, LoadedCluster};
 use rehearse::planning::PathLine;
 use serde_json::{Value, json};
 use terminal::{CommandError, Console, Diagnosis};
-use viewer::summary::Block;
+use viewer::summary::{Block, Summary};
 
 use super::args::CopiesArgs;
 use crate::output::node_numbers;
@@ -104,4 +105,23 @@ pub(crate) fn when_copied(cluster: &LoadedCluster) -> Value {
         .into_iter()
         .map(|((_, key), ids)| (key, node_numbers(&ids)));
     json!({"when_copied": BTreeMap::from_iter(states)})
+}
+
+/// Completes the calls of Kafka's tools in an answer, if the cluster has a secured listener.
+pub(crate) fn add_client_settings(summary: &mut Summary, settings: &ClientSettings) {
+    settings.add_to(&mut summary.headline);
+    for block in &mut summary.blocks {
+        match block {
+            Block::Text(_, text) | Block::Step(_, text) | Block::Command(_, text) => {
+                settings.add_to(text)
+            }
+            Block::Table(table) => {
+                for cell in table.rows.iter_mut().flatten() {
+                    settings.add_to(&mut cell.text);
+                }
+            }
+            Block::Nested(inner) | Block::Details(inner) => add_client_settings(inner, settings),
+            _ => {}
+        }
+    }
 }

@@ -366,16 +366,14 @@ fn a_pasted_backup_waits_until_running_nodes_are_stopped() {
 #[test]
 fn a_pasted_procedure_stops_at_an_error_and_before_a_wait() {
     let copies = Copies::new("zeroed-tails", "3.9.2");
-    // The procedure restarts killed brokers of 3.9.2, so it hits a known bug.
-    assert_eq!(copies.json("diagnose")["procedures"], json!([]));
-    let document = copies.json("diagnose --accept KAFKA-18106");
+    let document = copies.json("diagnose");
     assert_eq!(document["procedures"][0]["kind"], "elect-leaders");
     assert_eq!(document["procedures"][0]["then"]["losses"], json!([]));
     assert_eq!(document["unread_replicas"], json!({}));
     // The folder stands for the hosts of all nodes, so their checks are left out.
     let commands = list(&document["procedures"][0]["commands"]).iter();
     let checks = commands.filter_map(|command| command["host_check"].as_str());
-    let script = copies.text("diagnose --accept KAFKA-18106 --procedure 1");
+    let script = copies.text("diagnose --procedure 1");
     let script = checks.fold(script, |script, check| script.replace(check, "true"));
     copies.dir.write("script", script);
     // Every program only records its call, and the first one of each node fails.

@@ -194,9 +194,15 @@ fn lost_ranges_name_only_the_nodes_that_have_them() {
 
 #[test]
 fn a_survivor_that_has_voted_for_itself_is_started_twice() {
-    let diagnosis = cluster("survivor")
-        .json("diagnose host-1.tar.gz --on 3.9.2 --seeds 2 --jobs 1 --accept KAFKA-18106");
+    let (dir, line) = (
+        cluster("survivor"),
+        "diagnose host-1.tar.gz --on 3.9.2 --seeds 2 --jobs 1",
+    );
+    let diagnosis = dir.json(line);
     assert_eq!(diagnosis["procedures"][0]["kind"], "shrink-quorum");
+    // No start avoids this bug, so it does not withhold the procedure.
+    assert_eq!(diagnosis["procedures"][0]["risks"], json!(["KAFKA-18106"]));
+    dir.expect(line, 1, &["any start of these files can hit KAFKA-18106"]);
     let starts = commands(&diagnosis["procedures"][0], "start");
     assert_eq!(column(&starts, "/node"), json!([1, 1]));
     assert_eq!(column(&starts, "/after_exit"), json!([null, true]));

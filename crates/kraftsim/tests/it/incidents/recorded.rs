@@ -77,8 +77,7 @@ fn check_incident(name: &str) -> Option<bool> {
     let arguments: Vec<&str> = strings(&recording["arguments"]).collect();
     let incident = Incident::new(name);
     let seeds = tier::by_tier(2, 4, 32);
-    // Most restarts of killed brokers on 3.9 hit this bug. Accepting it keeps their recorded procedures in the comparison.
-    let options = format!("--seeds {seeds} --jobs 1 --accept KAFKA-18106");
+    let options = format!("--seeds {seeds} --jobs 1");
     let state = match recording["live_copies"].as_array() {
         _ if !arguments.contains(&"-c") => "",
         Some(running) if !running.is_empty() => " --live-copies",

@@ -85,25 +85,24 @@ fn a_node_that_cannot_start_is_no_second_leader() {
 
 /// The brokers were killed, and 3.9.2 lets their new processes keep the leaderships.
 #[test]
-fn a_procedure_that_hits_a_known_bug_is_offered_only_if_the_bug_is_accepted() {
+fn a_bug_that_any_start_hits_is_a_risk_unless_it_is_injected() {
     let incident = Incident::new("seed-114");
     let arguments = recorded_arguments("seed-114");
     let diagnose = |options| incident.json(&format!("diagnose --seeds 2 {arguments}{options}"));
-    let accepted = diagnose(" --accept KAFKA-18106");
-    assert_eq!(accepted["procedures"][0]["kind"], "move-aside");
-    let allow = "`--accept KAFKA-18106` allows that";
-    let violates = "it violates the invariant BRK-3";
-    for (options, advice) in [
-        ("", allow),
-        (" --accept KAFKA-19522", allow),
-        (" --accept KAFKA-18106 --with KAFKA-18106", violates),
+    for (options, risks) in [
+        ("", json!(["KAFKA-18106"])),
+        (" --accept KAFKA-19522", json!(["KAFKA-18106"])),
+        (" --accept KAFKA-18106", Value::Null),
     ] {
-        let document = diagnose(options);
-        assert_eq!(document["procedures"], json!([]), "{options}");
-        let reasons = strings_at(&document["rejected_procedures"], "description");
-        assert!(
-            reasons.iter().any(|reason| reason.ends_with(advice)),
-            "{reasons:?}"
-        );
+        let procedure = diagnose(options)["procedures"][0].take();
+        assert_eq!(procedure["kind"], "move-aside", "{options}");
+        assert_eq!(procedure["risks"], risks, "{options}");
     }
+    let document = diagnose(" --accept KAFKA-18106 --with KAFKA-18106");
+    assert_eq!(document["procedures"], json!([]));
+    let reasons = strings_at(&document["rejected_procedures"], "description");
+    assert!(
+        reasons.contains(&"it violates the invariant BRK-3"),
+        "{reasons:?}"
+    );
 }

@@ -2,6 +2,7 @@
 //!
 //! No command deletes a file. A file that must be replaced is moved into the backup folder.
 
+mod connection;
 mod deployment;
 mod file_edits;
 mod host_check;
@@ -65,6 +66,9 @@ pub struct Instruction {
     /// The tool of Kafka that `shell` calls.
     #[serde(skip)]
     pub tool: Option<&'static str>,
+    /// The shell variable that must name a file with the user's client settings, because `shell` connects to a secured listener.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_settings: Option<&'static str>,
     /// A log directory of `node` with a relative path. The commands must then run in the folder from which that path starts.
     #[serde(skip)]
     pub relative_directory: Option<String>,
@@ -184,6 +188,7 @@ impl<'a> Script<'a> {
             relative_directory: check.relative_directory,
             after_exit: false,
             tool: None,
+            client_settings: None,
             stops_running_node: action == Action::Stop && is_running,
             node,
             action,

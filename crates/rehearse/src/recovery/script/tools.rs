@@ -7,7 +7,9 @@ use releases::{KafkaCommand, with_commands};
 use scenario::action::{Format, FormatVoters};
 
 use super::Condition;
+use super::connection::Connection;
 use super::{Action, Script, Syntax, operand, quoted};
+use crate::client_settings::is_controller_listener_secured;
 use crate::configs::all_listeners;
 use crate::diagnose::{NodeFacts, UNKNOWN_CLUSTER_ID, is_blank, voter_directory};
 use crate::{Step, level_name};
@@ -73,8 +75,11 @@ impl Script<'_> {
     }
 
     /// `add-controller` has its own reader of properties, which knows neither `log.dir` nor spaces after a value, and takes a listener's host
-    /// as it is (`4.4:tools/…/MetadataQuorumCommand.java`). So it gets a file of its own.
-    fn add_controller(&self, id: NodeId, bootstrap: &str) -> String {
+    /// as it is (`4.4:tools/…/MetadataQuorumCommand.java`). So it gets a file of its own. The tool keeps only the last
+    /// `--command-config`, so that file begins with the user's client settings.
+    ///
+    /// Returns the commands that write the file, connect with it if it has settings, and call the tool.
+    fn add_controller(&self, id: NodeId, quorum: &Connection) -> String {
         let server = self.server(id);
         let name = server.controller_listener_names.first();
         let name = name.map_or("", String::as_str);
@@ -83,11 +88,11 @@ impl Script<'_> {
         let directory = directories.map_or(&*server.metadata_log_dir, |all| {
             all.split(',').next().unwrap_or(all).trim()
         });
-        let listener = match self.endpoint(id) {
-            Some(address) => quoted(&format!("listeners={name}://{address}")),
+        let listener = |key: &str| match self.endpoint(id) {
+            Some(address) => quoted(&format!("{key}={name}://{address}")),
             None => format!(
                 "{}{OWN_ADDRESS_VARIABLE}",
-                quoted(&format!("listeners={name}://"))
+                quoted(&format!("{key}={name}://"))
             ),
         };
         let lines = [
@@ -98,9 +103,17 @@ impl Script<'_> {
         ];
         let lines = lines.map(|line| quoted(&line)).join(" ");
         let file = format!("add-{:08x}-{id}.properties", self.tag);
-        let command =
-            KafkaCommand::AddController.with(&[("CONTROLLER", bootstrap), ("FILE", &file)]);
-        format!("printf '%s\\n' {lines} {listener} > {file} && {command}")
+        let values = [("CONTROLLER", &*quorum.address), ("FILE", &file)];
+        let command = KafkaCommand::AddController.with(&values);
+        let lines = format!("{lines} {}", listener("listeners"));
+        let Some(settings) = quorum.settings() else {
+            return format!("printf '%s\\n' {lines} > {file} && {command}");
+        };
+        // The empty lines end a last line without a newline, or with a backslash. Ours replace any of the user's with the same key.
+        let (advertised, probe) = (listener("advertised.listeners"), quorum.probe(Some(&file)));
+        format!(
+            ": > {file} && chmod 600 {file} && cat < {settings} >> {file} && printf '%s\\n' '' '' {lines} {advertised} >> {file} && {probe}{command}"
+        )
     }
 
     /// Below 3.7-IV0, a controller refuses the request with which a client of `--bootstrap-controller` begins
@@ -116,20 +129,29 @@ impl Script<'_> {
     fn raise_level_through_broker(&mut self, step: &Step, version: &str, controller: NodeId) {
         let is_broker = |id: &NodeId| self.server(*id).has_role(config::ProcessRole::Broker);
         let broker = self.releases.keys().copied().find(is_broker);
-        let address = self.broker_address(broker);
+        let connection = self.broker_connection(broker);
         if let Some(id) = broker.filter(|id| !self.serving.contains(id)) {
             self.wait(Condition::Unfenced, &[id]);
         }
         let text = format!("{step}; below 3.7-IV0, this needs a running broker");
         let command = KafkaCommand::RaiseMetadataVersion;
-        let shell = command.with(&[("BROKER", &address), ("VERSION", version)]);
-        let node = broker.or(Some(controller));
-        self.add(node, Action::Admin, text, Some(shell)).tool = Some(command.script());
+        let shell = connection.change(command, &[("VERSION", version)]);
+        let instruction = self.add(
+            broker.or(Some(controller)),
+            Action::Admin,
+            text,
+            Some(shell),
+        );
+        connection.add_needs(instruction, Some(command.script()));
     }
 
-    fn broker_address(&self, broker: Option<NodeId>) -> String {
-        let address = broker.and_then(|id| client_address(&self.server(id)));
-        address.map_or(BROKER_VARIABLE.to_owned(), |address| quoted(&address))
+    fn broker_connection(&self, broker: Option<NodeId>) -> Connection {
+        match broker.and_then(|id| client_address(&self.server(id))) {
+            Some((address, is_secured)) => {
+                Connection::to_broker(quoted(&address), Some(is_secured))
+            }
+            None => Connection::to_broker(BROKER_VARIABLE.to_owned(), None),
+        }
     }
 
     pub(super) fn format(&mut self, id: NodeId, format: &Format) {
@@ -162,10 +184,11 @@ impl Script<'_> {
     pub(super) fn request(&mut self, step: &Step) {
         let mut controllers: Vec<NodeId> = self.releases.keys().copied().collect();
         controllers.retain(|id| self.server(*id).has_role(config::ProcessRole::Controller));
-        let bootstrap = self.quorum_addresses(&controllers);
+        let is_secured = |id: &NodeId| is_controller_listener_secured(&self.server(*id));
+        let addresses = self.quorum_addresses(&controllers);
+        let quorum = Connection::to_controllers(addresses, controllers.iter().any(is_secured));
         let call_of = |command: KafkaCommand, values: &[(&str, &str)]| {
-            let values = [values, &[("CONTROLLER", bootstrap.as_str())]].concat();
-            (command.script(), command.with(&values))
+            (command.script(), quorum.change(command, values))
         };
         let call = match step {
             Step::UpdateFeature { feature, level, .. } if feature == METADATA_VERSION => {
@@ -184,21 +207,24 @@ impl Script<'_> {
             )),
             Step::AddVoter(id) => Some((
                 KafkaCommand::AddController.script(),
-                self.add_controller(*id, &bootstrap),
+                self.add_controller(*id, &quorum),
             )),
             Step::RemoveVoter(id) => voter_directory(self.facts, *id).map(|directory| {
                 let voter = [
                     ("ID", &*id.to_string()),
                     ("DIRECTORY_ID", &directory.to_string()),
                 ];
-                let (tool, removal) = call_of(KafkaCommand::RemoveController, &voter);
+                let command = KafkaCommand::RemoveController;
                 // The voter stays if it could not be added again.
                 let returns = self.plan.steps.contains(&Step::AddVoter(*id))
                     && controllers.contains(id)
                     && !self.stopped.contains(id);
-                let trial = returns
-                    .then(|| format!("{} --dry-run && ", self.add_controller(*id, &bootstrap)));
-                (tool, trial.unwrap_or_default() + &removal)
+                if !returns {
+                    return call_of(command, &voter);
+                }
+                let trial = self.add_controller(*id, &quorum);
+                let removal = quorum.call_with(quorum.settings().as_deref(), command, &voter);
+                (command.script(), format!("{trial} --dry-run && {removal}"))
             }),
             _ => None,
         };
@@ -207,15 +233,17 @@ impl Script<'_> {
             _ => controllers[0],
         };
         let (tool, shell) = call.unzip();
-        self.add(Some(node), Action::Admin, step.to_string(), shell)
-            .tool = tool;
+        quorum.add_needs(
+            self.add(Some(node), Action::Admin, step.to_string(), shell),
+            tool,
+        );
     }
 
     /// Adds an unclean election. The tool connects through a broker, so it runs on the host of a serving broker.
     pub(super) fn elect(&mut self, partitions: &[(String, i32)]) {
         let mut serving = self.serving.iter().copied();
         let broker = serving.find(|id| self.releases.contains_key(id));
-        let address = self.broker_address(broker);
+        let connection = self.broker_connection(broker);
         // A legal topic name needs no escaping in JSON.
         let mut entries = partitions
             .iter()
@@ -223,16 +251,17 @@ impl Script<'_> {
         let list = quoted(&format!(r#"{{"partitions":[{}]}}"#, entries.join(",")));
         let file = format!("elect-{:08x}-{}.json", self.tag, self.instructions.len());
         let command = KafkaCommand::ElectUncleanLeaders;
-        let election = command.with(&[("BROKER", &address), ("FILE", &file)]);
+        let election = connection.change(command, &[("FILE", &file)]);
         let shell = format!("printf '%s\\n' {list} > {file} && {election}");
         let node = broker.or(self.releases.keys().next().copied());
         let text = "elect a running replica where a partition has no leader";
-        self.add(node, Action::Admin, text, Some(shell)).tool = Some(command.script());
+        let instruction = self.add(node, Action::Admin, text, Some(shell));
+        connection.add_needs(instruction, Some(command.script()));
     }
 }
 
-/// The address of a broker's first PLAINTEXT client listener, or else of its first client listener.
-fn client_address(server: &config::ServerConfig) -> Option<String> {
+/// The address of a broker's first PLAINTEXT client listener, or else of its first client listener, and whether it is secured.
+fn client_address(server: &config::ServerConfig) -> Option<(String, bool)> {
     let all = server
         .advertised_listeners
         .as_ref()
@@ -242,7 +271,11 @@ fn client_address(server: &config::ServerConfig) -> Option<String> {
     let listener = all.min_by_key(|listener| listener.security_protocol != "PLAINTEXT")?;
     let host = listener.host.as_deref();
     let host = host.filter(|_| !listener.binds_all_interfaces());
-    Some(address(host.unwrap_or("localhost"), listener.port))
+    let is_secured = listener.security_protocol != "PLAINTEXT";
+    Some((
+        address(host.unwrap_or("localhost"), listener.port),
+        is_secured,
+    ))
 }
 
 fn address(host: &str, port: i32) -> String {
