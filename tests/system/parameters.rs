@@ -85,7 +85,7 @@ fn equal_neighbours_share_a_row_in_every_form() {
 fn a_combination_that_cannot_be_set_up_is_no_failure_and_no_pass() {
     let folder = folder_with(START);
     let output = folder.run("run @a --vary level=3.0-IV1,3.9-IV0");
-    output.assert_code(0);
+    output.assert_code(2);
     assert_contains(&output.out, "1 passed, 0 failed, 1 cannot be set up");
     assert_contains(
         &folder
@@ -115,6 +115,7 @@ fn ranges_include_both_ends() {
     assert_eq!(values("3.9..4.1"), "3.9 4.0 4.1");
     assert_eq!(values("1..3,10..=25:10"), "1 2 3 10 20 25");
     assert_eq!(values("1s..2s:500ms"), "1s 1.5s 2s");
+    assert_eq!(values("0%..1%:0.4%"), "0% 0.4% 0.8% 1%");
     assert_eq!(values("0s..1s").split(' ').count(), 11);
 }
 

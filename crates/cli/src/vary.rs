@@ -44,10 +44,19 @@ fn diagnosis(problem: Problem, source: &ScenarioText) -> Diagnosis {
         .fold(error, Diagnosis::advice)
 }
 
+fn flags(values: &[(String, String)]) -> String {
+    let flag = |(name, value): &(String, String)| {
+        " --vary ".to_owned() + &shell::path(format!("{name}={value}"))
+    };
+    values.iter().map(flag).collect()
+}
+
 /// A file with one combination of values.
 pub(crate) struct Variant {
     pub(crate) combination: Combination,
     pub(crate) source: ScenarioText,
+    /// If a fault has size zero here, a combination in which it has a size.
+    pub(crate) witness: Option<Combination>,
 }
 
 impl Variant {
@@ -60,7 +69,7 @@ impl Variant {
         }
         let text = match values[..] {
             [] => source.text.clone(),
-            _ => scenario::parameters::bind(&source.text, &values)
+            _ => scenario::variants::bind(&source.text, &values)
                 .map_err(|problem| diagnosis(problem, source))?,
         };
         let source = ScenarioText {
@@ -71,15 +80,25 @@ impl Variant {
         Ok(Variant {
             combination,
             source,
+            witness: None,
         })
     }
 
     /// The options that select this variant in a printed command, each after a space.
     pub(crate) fn flags(&self) -> String {
-        let flag = |(name, value): &(String, String)| {
-            " --vary ".to_owned() + &shell::path(format!("{name}={value}"))
-        };
-        self.combination.values.iter().map(flag).collect()
+        flags(&self.combination.values)
+    }
+
+    /// Like [`Self::flags`], with the values of the witness too, without which a fault of size zero has no effect anywhere.
+    pub(crate) fn flags_with_witness(&self) -> String {
+        let mut both = self.combination.values.clone();
+        let others = self.witness.iter().flat_map(|witness| &witness.values);
+        for ((_, value), (_, other)) in both.iter_mut().zip(others) {
+            if value != other {
+                *value = format!("{value},{other}");
+            }
+        }
+        flags(&both)
     }
 
     /// The command that runs this variant.
@@ -92,7 +111,7 @@ impl Variant {
     }
 
     /// Refuses a value that does not fit its line of a scenario.
-    pub(crate) fn check_scenario(&self) -> Result<(), Diagnosis> {
+    fn check_scenario(&self) -> Result<(), Diagnosis> {
         parse_checked(&self.source.text)
             .map(drop)
             .map_err(|problem| diagnosis(problem, &self.source).found(&self.combination))
@@ -115,6 +134,21 @@ impl VaryArgs {
         all.into_iter()
             .map(|combination| Variant::of(source, combination))
             .collect()
+    }
+
+    /// The [variants](Self::variants) of a scenario, each of them valid. One in which a fault has size zero is the control of the others.
+    pub(crate) fn scenario_variants(
+        &self,
+        source: &ScenarioText,
+    ) -> Result<Vec<Variant>, Diagnosis> {
+        let mut variants = self.variants(source)?;
+        variants.iter().try_for_each(Variant::check_scenario)?;
+        let texts = variants.iter_mut().map(|variant| &mut variant.source.text);
+        let witnesses = scenario::variants::mark_controls(&mut Vec::from_iter(texts));
+        for (index, witness) in witnesses.into_iter().enumerate() {
+            variants[index].witness = witness.map(|other| variants[other].combination.clone());
+        }
+        Ok(variants)
     }
 
     /// The only variant, for a command that makes no table.

@@ -14,7 +14,7 @@ use releases::{Release, Rules};
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
 use scenario::condition::{Condition, Fact};
 use scenario::verbs::assertion::Assertion;
-use scenario::{Command, Problem, parse_command};
+use scenario::{Command, Problem, parse_command_with_any_names};
 use world::DownReason;
 
 pub use self::typed::{Action, Error, Request, Response, State, Target};
@@ -337,7 +337,7 @@ fn declarations(environment: EnvironmentKind, seed: u64, voters: u8, quorum: Quo
 }
 
 fn parse_condition(text: &str) -> Result<Condition, Problem> {
-    match parse_command(&format!("expect {text}"))? {
+    match parse_command_with_any_names(&format!("expect {text}"))? {
         Command::Assertion(Assertion::Expect(condition, None)) => Ok(condition),
         _ => Err(Problem::new(
             0..text.len(),

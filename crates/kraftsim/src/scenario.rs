@@ -3,7 +3,7 @@
 use engine::judge::Judgement;
 use engine::playback::{InputFiles, Options, ScenarioOutcome, old, run};
 use scenario::{Problem, Scenario, parse};
-use search::ScenarioInputs;
+use search::{ChangeEffects, ScenarioInputs, unused_changes};
 
 use crate::Release;
 
@@ -70,8 +70,22 @@ pub fn judge(text: &str) -> Result<Judgement, Problem> {
 
 /// Like [`judge`], with the jars of [`play_with_jars`].
 pub(crate) fn judge_with_jars(text: &str, jar_releases: &[Release]) -> Result<Judgement, Problem> {
+    let (mut judgement, effects) = judge_variant(text, jar_releases)?;
+    judgement.unused_changes = unused_changes([&effects]);
+    Ok(judgement)
+}
+
+/// The verdict on one of several variants of a scenario. A bug or a rule set that has no effect in it can have one in another.
+pub(crate) fn judge_variant(
+    text: &str,
+    jar_releases: &[Release],
+) -> Result<(Judgement, ChangeEffects), Problem> {
     let (scenario, mut outcome) = play_with_jars(text, jar_releases)?;
-    ScenarioInputs::new(&scenario, &Options::default(), &InputFiles::new())
-        .attribute(&mut outcome.judgement, outcome.events);
-    Ok(outcome.judgement)
+    let (options, files) = (Options::default(), InputFiles::new());
+    let inputs = ScenarioInputs::new(&scenario, &options, &files);
+    inputs.attribute(&mut outcome.judgement, outcome.events);
+    let effects = inputs.change_effects(|reverted| {
+        !outcome.expectations_hold() || inputs.differs_with(reverted, Some(outcome.hash))
+    });
+    Ok((outcome.judgement, effects))
 }

@@ -6,9 +6,12 @@ use engine::judge::{Batch, Conclusion, Judgement};
 pub use engine::playback::SetUpRefusal;
 use engine::playback::{Options, no_files, set_up_refusal};
 pub use scenario::axis::Combination;
-use scenario::axis::{Axis, combinations};
-use scenario::parameters::bind;
+use scenario::axis::{Axis, combinations, values_outside};
+use scenario::variants::{bind, mark_controls};
 use scenario::{Problem, check, parse};
+use search::{ChangeEffects, unused_changes};
+
+use crate::scenario::judge_variant;
 
 /// The answer of [`vary()`]: one cell for each combination. The last parameter changes fastest.
 #[derive(Clone, Debug)]
@@ -16,6 +19,8 @@ use scenario::{Problem, check, parse};
 #[must_use = "a failed combination is in the table, and is no error"]
 pub struct Table {
     pub cells: Vec<Cell>,
+    /// The values that are in no combination that can be set up, each as `NAME=VALUE`. Nothing was checked about them.
+    pub unrun_values: Vec<String>,
 }
 
 /// One combination, and what became of it.
@@ -53,29 +58,45 @@ pub fn vary(text: &str, axes: &[&str]) -> Result<Table, Problem> {
         let scenario = scenario.map_err(|problem| problem.with_line(&text))?;
         variants.push((combination, text, scenario));
     }
-    let cells = variants.into_iter().map(|(combination, text, scenario)| {
-        let verdict = match set_up_refusal(&scenario, &Options::default(), &mut no_files) {
-            Some(refusal) => Err(refusal),
-            None => Ok(crate::judge(&text)?),
+    mark_controls(&mut Vec::from_iter(
+        variants.iter_mut().map(|(_, text, _)| text),
+    ));
+    let (mut cells, mut effects) = (Vec::new(), Vec::new());
+    for (combination, text, scenario) in variants {
+        let (verdict, own) = match set_up_refusal(&scenario, &Options::default(), &mut no_files) {
+            Some(refusal) => (Err(refusal), ChangeEffects::new()),
+            None => judge_variant(&text, &[]).map(|(verdict, own)| (Ok(verdict), own))?,
         };
-        Ok(Cell {
+        effects.push(own);
+        cells.push(Cell {
             combination,
             text,
             verdict,
-        })
-    });
-    let cells = cells.collect::<Result<_, Problem>>()?;
-    Ok(Table { cells })
+        });
+    }
+    let unused = unused_changes(&effects);
+    for (cell, own) in cells.iter_mut().zip(&effects) {
+        if let Ok(verdict) = &mut cell.verdict {
+            let named = unused.iter().filter(|name| own.contains_key(*name));
+            verdict.unused_changes.extend(named);
+        }
+    }
+    let run = cells.iter().filter(|cell| cell.verdict.is_ok());
+    let unrun_values = values_outside(&axes, &Vec::from_iter(run.map(|cell| &cell.combination)));
+    Ok(Table {
+        cells,
+        unrun_values,
+    })
 }
 
 impl Table {
-    /// Whether `kraftsim run` would exit with 0: some combination can be set up, and each such one has passed.
+    /// Whether `kraftsim run` would exit with 0: each value is in a combination that can be set up, and each such one has passed.
     pub fn passed(&self) -> bool {
         let mut batch = Batch::default();
         for verdict in self.cells.iter().flat_map(|cell| &cell.verdict) {
             batch.add((), verdict.kind());
         }
-        batch.conclusion() == Conclusion::Success
+        batch.conclusion() == Conclusion::Success && self.unrun_values.is_empty()
     }
 }
 

@@ -61,8 +61,14 @@ impl PlanRunner<'_> {
         {
             return Err(format!("jars cannot run it: {what}"));
         }
+        self.check_roles(command)?;
         let changes = &step.changes;
         match command {
+            Command::Action(action @ Action::Let(_, node)) => {
+                let exists = !self.run().select(node.value).is_empty();
+                ensure(exists, || format!("no node is `{node}`"))?;
+                self.perform_now(action.clone())?;
+            }
             Command::Action(Action::Client(request)) | Command::Timing(Timing::Admin(request)) => {
                 self.send_expecting(request, step.outcome)?;
             }
@@ -75,13 +81,24 @@ impl PlanRunner<'_> {
                 ensure(run.holds(condition), || run.explain(condition))?;
             }
             Command::Assertion(Assertion::Never(condition)) => {
-                self.expectations.forbid(command, condition);
+                let follows_fault = self.run().has_fault_on_follower();
+                self.expectations.forbid(command, condition, follows_fault);
             }
             Command::Declaration(start_time) => self.cluster.declare(start_time.clone()),
             Command::Assertion(Assertion::Audit) => self.cluster.audit(),
             _ => unreachable!("a path does not take `{command}`"),
         }
+        if command.is_wait() {
+            self.check_roles(command)?;
+        }
         Ok(())
+    }
+
+    /// Refuses a `follower` that has become another node, while a fault on the first one lasts.
+    fn check_roles(&mut self, command: &Command) -> Executed {
+        let moved = self.cluster.run.resolve_roles(command, &(0..0));
+        let note = moved.map(engine::run::MovedRole::into_note).transpose();
+        note.map(drop).map_err(|problem| problem.to_string())
     }
 
     fn execute_timing(&mut self, timing: &Timing, changes: &NodeChanges) -> Executed {

@@ -62,6 +62,8 @@ struct Never {
     condition: Condition,
     /// Whether the condition could be evaluated at any time.
     was_known: bool,
+    /// Whether the line follows a fault on `follower`, so that it means that node by this role.
+    follows_fault: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -72,16 +74,26 @@ pub(crate) struct Expectations {
 }
 
 impl Expectations {
-    pub(crate) fn forbid(&mut self, command: &Command, condition: &Condition) {
+    pub(crate) fn forbid(&mut self, command: &Command, condition: &Condition, follows_fault: bool) {
         self.nevers.push(Never {
             command: command.clone(),
             condition: condition.clone(),
             was_known: false,
+            follows_fault,
         });
     }
 
     pub(crate) fn observe(&mut self, run: &Run) {
         self.nevers.retain_mut(|never| {
+            if never.follows_fault
+                && let Some(moved) =
+                    run.moved_role(&never.condition.selectors(), &(0..0), usize::MAX)
+                && let Err(why) = moved.into_note()
+            {
+                self.failed
+                    .push(FailedLine::new(&never.command, why.to_string()));
+                return false;
+            }
             let truth = run.evaluate(&never.condition);
             never.was_known |= !matches!(truth, Truth::Unknown(_));
             if truth == Truth::True {

@@ -44,7 +44,7 @@ pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
 /// The declarations that change a node's `server.properties` from `before` to `after`. Secrets and unknown properties are omitted, so a
 /// written scenario does not reproduce a failure that a wrong password causes.
 pub(super) fn config_changes(id: NodeId, before: &Lines, after: &Lines) -> Vec<Declaration> {
-    let node = Some(Spanned::unspanned(id));
+    let node = Some(id.into());
     let spanned = |key: &str| Spanned::unspanned(key.to_owned());
     let unset = before.keys().filter(|key| !after.contains_key(*key));
     let unset = unset.map(|key| Declaration::Unset {

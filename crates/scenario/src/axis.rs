@@ -10,10 +10,11 @@ use records::feature::{FeatureTable, ReleaseLine};
 use releases::Release;
 
 use crate::limits::MAX_COMBINATIONS;
+use crate::verbs::network::{parts_per_million, percentage};
 use crate::{Problem, duration};
 
-/// A range of times without a step is split into this many.
-const TIME_STEPS: u64 = 10;
+/// A range of times or shares without a step is split into this many.
+const DEFAULT_STEPS: u64 = 10;
 
 /// The values of one parameter, as in `from=3.9.2,4.1.2`, or of several that change together, as in `old/new=3.9.2/4.0.2,4.3.1/4.4.0`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -86,15 +87,20 @@ fn range(text: &str) -> Result<Option<Vec<String>>, Problem> {
     let (last, step) =
         (rest.split_once(':')).map_or((rest, None), |(last, step)| (last, Some(step)));
     let time = |text| duration::parse(text).ok().map(Time::as_micros);
+    let share = |text| parts_per_million(text).map(u64::from);
+    let default_step = |first, last: u64| Some((last.saturating_sub(first) / DEFAULT_STEPS).max(1));
     let values = if let (Ok(first), Ok(last)) = (first.parse(), last.parse()) {
         let step = step.map_or(Some(1), |step| step.parse().ok());
         steps(first, last, step)?
             .map(|number| number.to_string())
             .collect()
     } else if let (Some(first), Some(last)) = (time(first), time(last)) {
-        let step = step.map_or(Some((last.saturating_sub(first) / TIME_STEPS).max(1)), time);
+        let step = step.map_or(default_step(first, last), time);
         let times = steps(first, last, step)?.map(Time::from_micros);
         times.map(duration::print).collect()
+    } else if let (Some(first), Some(last)) = (share(first), share(last)) {
+        let step = step.map_or(default_step(first, last), share);
+        steps(first, last, step)?.map(percentage).collect()
     } else {
         let between = |names: Vec<&str>| {
             let [first, last] = [first, last].map(|end| names.iter().position(|name| *name == end));
@@ -105,7 +111,7 @@ fn range(text: &str) -> Result<Option<Vec<String>>, Problem> {
         lists.find_map(between).unwrap_or_default()
     };
     if values.is_empty() {
-        let advice = "a range goes up between two modelled releases, metadata.versions, numbers or times; only the last two take a step";
+        let advice = "a range goes up between two modelled releases, metadata.versions, numbers, times or shares; only the last three take a step";
         return Err(error(format!("`{text}` is not a range"), advice));
     }
     Ok(Some(values))
@@ -115,7 +121,7 @@ fn range(text: &str) -> Result<Option<Vec<String>>, Problem> {
 fn steps(first: u64, last: u64, step: Option<u64>) -> Result<impl Iterator<Item = u64>, Problem> {
     let step = step.filter(|step| *step > 0).ok_or_else(|| {
         let advice = "write it like the ends of the range, as in 1s..2s:250ms";
-        error("the step is not a positive number or time", advice)
+        error("the step is not a positive number, time or share", advice)
     })?;
     let count = last.checked_sub(first).map(|span| span.div_ceil(step));
     if count >= Some(MAX_COMBINATIONS as u64) {
@@ -157,6 +163,23 @@ impl fmt::Display for Combination {
         let assignment = |(name, value): &(String, String)| format!("{name}={value}");
         f.write_str(&self.values.iter().map(assignment).join(", "))
     }
+}
+
+/// The values of the axes that are in none of the combinations that have `run`, each as `NAME=VALUE`.
+pub fn values_outside(axes: &[Axis], run: &[&Combination]) -> Vec<String> {
+    let mut outside = Vec::new();
+    for axis in axes {
+        for values in &axis.values {
+            let pairs: Vec<_> = axis.names.iter().cloned().zip(values.clone()).collect();
+            if !run
+                .iter()
+                .any(|own| pairs.iter().all(|pair| own.values.contains(pair)))
+            {
+                outside.push(format!("{}={}", axis.names.join("/"), values.join("/")));
+            }
+        }
+    }
+    outside
 }
 
 /// All combinations of the axes. The last axis changes fastest.

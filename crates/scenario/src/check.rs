@@ -3,6 +3,7 @@
 mod conditions;
 mod disks;
 mod impossible_names;
+mod nodes;
 mod zones;
 
 use std::collections::BTreeSet;
@@ -11,20 +12,19 @@ use std::num::Saturating;
 
 use determinism::Time;
 use disk::Operation;
-use itertools::Itertools;
 use records::NodeId;
-use releases::Rules;
+use releases::{Release, Rules};
 
+use self::conditions::check_condition;
 use super::command::Command;
 use super::document::{ExpectedOutcome, Scenario, Statement, statements};
 use super::limits::{MAX_COMMANDS, MAX_NODES, MAX_TIME};
 use super::names;
 use super::verbs::assertion::Assertion;
-use super::verbs::inspection::Inspection;
 use super::verbs::time::{ElseInvariant, Timing};
 use crate::action::{
-    Action, ClientAction, ClockChange, Declaration, MachineAction, NetworkAction, NodeSelector,
-    Nodes, ProcessAction, ZoneName,
+    Action, ClientAction, ClockChange, Declaration, MachineAction, NodeName, ProcessAction,
+    ZoneName,
 };
 use crate::invariant_ids::LIVENESS;
 use crate::{Problem, Span, Spanned, duration, feature_level};
@@ -105,6 +105,11 @@ pub struct Checker {
     saved_file_names: Vec<String>,
     backup_names: Vec<String>,
     zones: Vec<(ZoneName, Vec<NodeId>)>,
+    /// The zones of each `latency` line.
+    latencies: Vec<(Option<[ZoneName; 2]>, Span)>,
+    /// The `release` lines of the header.
+    releases: Vec<(Release, Span)>,
+    node_names: Vec<NodeName>,
     requested_names: BTreeSet<String>,
     seen_declarations: Vec<Discriminant<Declaration>>,
 }
@@ -132,16 +137,16 @@ impl Checker {
         if command.as_declaration().is_none() {
             self.end_header(span)?;
         }
+        self.check_selectors(command)?;
         match command {
             Command::Declaration(declaration) => self.check_declaration(declaration, span),
             Command::Action(action) => self.check_action(action, span),
             Command::Timing(timing) => self.check_timing(timing, span),
-            Command::Inspection(inspection) => self.check_inspection(inspection),
             Command::Assertion(Assertion::Expect(condition, invariant)) => {
-                self.check_condition(condition).and(check_else(invariant))
+                check_condition(condition).and(check_else(invariant))
             }
-            Command::Assertion(Assertion::Never(condition)) => self.check_condition(condition),
-            Command::Assertion(Assertion::Audit) => Ok(()),
+            Command::Assertion(Assertion::Never(condition)) => check_condition(condition),
+            Command::Inspection(_) | Command::Assertion(Assertion::Audit) => Ok(()),
             Command::Assertion(Assertion::Violation(id)) => names::check_violation(id),
         }
     }
@@ -173,9 +178,10 @@ impl Checker {
                 {
                     names::check_pattern(file_pattern, span)?;
                 }
-                self.check_nodes(process.clone().nodes_mut())
+                Ok(())
             }
-            Action::Network(network) => self.check_network(network),
+            Action::Network(_) => Ok(()),
+            Action::Let(name, _) => self.declare_name(name),
             Action::Machine(machine) => {
                 if let MachineAction::Clock(_, ClockChange::Gains(by) | ClockChange::Loses(by)) =
                     machine
@@ -185,9 +191,9 @@ impl Checker {
                     let problem = format!("a clock gains or loses at most {max_drift} in a second");
                     return Err(Problem::new(span.clone(), problem));
                 }
-                self.check_nodes(machine.clone().nodes_mut())
+                Ok(())
             }
-            Action::Client(client) => self.check_client(client),
+            Action::Client(client) => check_client(client),
         }
     }
 
@@ -197,8 +203,33 @@ impl Checker {
             let hint = "begin with a line such as `controllers 1 2 3`";
             return reject(span, "no controllers are named before this line", hint);
         }
+        if !self.is_header_complete {
+            self.check_general_latency()?;
+        }
         self.is_header_complete = true;
         Ok(())
+    }
+
+    /// Refuses a `release` line of the header that replaces another one. Lines that name jars also bind them, and need not be the last.
+    fn check_release(&mut self, release: Release, span: &Span) -> CheckResult {
+        if self.is_header_complete {
+            return Ok(());
+        }
+        self.releases.push((release, span.clone()));
+        let has_jars = self.releases.iter().any(|(own, _)| own.runs_on_jars());
+        let mut written = self.releases.iter().filter(|(_, span)| !span.is_empty());
+        match written.find(|(own, _)| *own != release) {
+            Some((earlier, _)) if !has_jars && !span.is_empty() => {
+                let message =
+                    format!("this replaces `release {earlier}`, which no command has used");
+                reject(
+                    span,
+                    message,
+                    "keep one of them, or write `start NODES on RELEASE`",
+                )
+            }
+            _ => Ok(()),
+        }
     }
 
     fn check_declaration(&mut self, declaration: &Declaration, span: &Span) -> CheckResult {
@@ -218,12 +249,19 @@ impl Checker {
                     .map_err(|error| Problem::new(bug.span.clone(), error.to_string()))?;
             }
             Declaration::Zone(name, nodes) => self.declare_zone(name, nodes)?,
-            Declaration::Latency(zones, time) => self.check_latency(zones.as_ref(), *time, span)?,
+            Declaration::Latency(zones, time) => {
+                self.declare_latency(zones.as_ref(), *time, span)?
+            }
             Declaration::Accept(bugs) => names::check_accepted(bugs, span)?,
-            Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {
-                if let Some(node) = node {
-                    self.check_node_id(node)?;
-                }
+            Declaration::Release(release) => self.check_release(*release, span)?,
+            Declaration::SmallAppends(0) => {
+                return reject(
+                    span,
+                    "a batch has at least one record",
+                    "write `small appends 1`",
+                );
+            }
+            Declaration::Set { key, .. } | Declaration::Unset { key, .. } => {
                 names::check_property(key)?;
             }
             _ => {}
@@ -285,57 +323,23 @@ impl Checker {
         Ok(())
     }
 
-    fn check_node_id(&self, node: &Spanned<NodeId>) -> CheckResult {
-        if self.node_ids.contains(&node.value) {
-            return Ok(());
-        }
-        let hint = if self.node_ids.is_empty() {
-            "declare the nodes first, as in `controllers 1 2 3`"
-        } else {
-            &format!("it has {}", self.node_ids.iter().format(" "))
-        };
-        let message = format!("there is no node {node} in this scenario");
-        reject(&node.span, message, hint)
-    }
-
-    fn check_node(&self, node: &Spanned<NodeSelector>) -> CheckResult {
-        match node.value {
-            NodeSelector::Number(id) => self.check_node_id(&Spanned::new(id, node.span.clone())),
-            NodeSelector::Zone(name) => self.check_zone(name, &node.span),
-            _ => Ok(()),
-        }
-    }
-
-    fn check_nodes(&self, nodes: &Nodes) -> CheckResult {
-        nodes.0.iter().try_for_each(|node| self.check_node(node))
-    }
-
     fn check_timing(&mut self, timing: &Timing, span: &Span) -> CheckResult {
         match timing {
             Timing::RunUntil(condition, _, invariant)
             | Timing::RunWhile(condition, _, invariant) => {
-                self.check_condition(condition)?;
+                check_condition(condition)?;
                 check_else(invariant)
             }
-            Timing::RunFor(_) | Timing::Repeat(..) | Timing::Write { .. } | Timing::MarkLeader => {
-                Ok(())
-            }
-            Timing::Admin(request) => {
-                check_admin_request(request, span).and(self.check_client(request))
-            }
-            Timing::MakeLeader(node, _) => self.check_node(node),
-            Timing::Roll(roll) => {
-                self.check_nodes(&roll.nodes)?;
-                (roll.until.iter()).try_for_each(|until| self.check_condition(until))
-            }
-            Timing::Restart(nodes, _) | Timing::Upgrade(nodes, _) => self.check_nodes(nodes),
+            Timing::Admin(request) => check_admin_request(request, span).and(check_client(request)),
+            Timing::Roll(roll) => roll.until.iter().try_for_each(check_condition),
             Timing::At(_, command) | Timing::After(_, command) => {
                 self.check_deferred(command, span)
             }
             Timing::When(condition, command) => {
-                self.check_condition(condition)?;
+                check_condition(condition)?;
                 self.check_deferred(command, span)
             }
+            _ => Ok(()),
         }
     }
 
@@ -364,50 +368,16 @@ impl Checker {
             _ => self.check_command(command, span),
         }
     }
+}
 
-    fn check_network(&self, network: &NetworkAction) -> CheckResult {
-        match network {
-            NetworkAction::Resolve { name, to, on, .. } => {
-                self.check_node(name)?;
-                to.iter().try_for_each(|to| self.check_node(to))?;
-                on.iter().try_for_each(|nodes| self.check_nodes(nodes))
-            }
-            NetworkAction::Isolate(nodes) => self.check_nodes(nodes),
-            NetworkAction::Split(sides) => sides.iter().try_for_each(|side| self.check_nodes(side)),
-            _ => network
-                .link_ends()
-                .into_iter()
-                .flatten()
-                .try_for_each(|end| self.check_node(end)),
+/// Only a level is validated. An unknown feature is allowed, so that a scenario can test the response to it.
+fn check_client(request: &ClientAction) -> CheckResult {
+    request.items().iter().try_for_each(|item| match item {
+        ClientAction::UpdateFeature { feature, level, .. } => {
+            feature_level(&feature.value, level).map(|_| ())
         }
-    }
-
-    fn check_client(&self, request: &ClientAction) -> CheckResult {
-        request.items().iter().try_for_each(|item| match item {
-            ClientAction::AddVoter(node)
-            | ClientAction::AddVoterWithDirectory { node, .. }
-            | ClientAction::DescribeFeatures(node) => self.check_node(node),
-            ClientAction::UpdateFeature { feature, level, .. } => {
-                // Only the level is validated. An unknown feature name is allowed, so that a scenario can test the response to it.
-                feature_level(&feature.value, level).map(|_| ())
-            }
-            // Other requests may refer to a controller or broker that is not simulated.
-            _ => Ok(()),
-        })
-    }
-
-    fn check_inspection(&self, inspection: &Inspection) -> CheckResult {
-        match inspection {
-            Inspection::Files(nodes)
-            | Inspection::Log(nodes, _)
-            | Inspection::Image(nodes)
-            | Inspection::Registrations(nodes)
-            | Inspection::Callbacks(nodes)
-            | Inspection::Versions(nodes) => self.check_nodes(nodes),
-            Inspection::Diff(a, b) => self.check_node(a).and(self.check_node(b)),
-            Inspection::Quorum | Inspection::Timeline => Ok(()),
-        }
-    }
+        _ => Ok(()),
+    })
 }
 
 /// Checks that the action is one request, so that it has one result.

@@ -5,7 +5,8 @@ use releases::Release;
 use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
-use super::grammar::{Input, ParseResult, keyword, refuse};
+use super::grammar::{Input, ParseResult, after, keyword, refuse};
+use super::nodes::binding;
 use super::verbs::assertion::{Assertion, assertion};
 use super::verbs::client::client;
 use super::verbs::declaration::declaration;
@@ -123,11 +124,11 @@ impl Command {
 
     /// Whether the command accepts the `try` prefix, which lets it fail or have no effect.
     pub fn allows_try(&self) -> bool {
-        use Declaration::{Release, Set, Unset, With, Without};
+        use Declaration::{Release, Set, StartTime, Unset, With, Without};
         match self {
             Command::Declaration(declaration) => matches!(
                 declaration,
-                Set { .. } | Unset { .. } | With(_) | Without(_) | Release(_)
+                Set { .. } | Unset { .. } | With(_) | Without(_) | Release(_) | StartTime(..)
             ),
             Command::Timing(Timing::Repeat(..))
             | Command::Inspection(_)
@@ -232,6 +233,7 @@ fn action(input: &mut Input<'_>) -> ParseResult<Action> {
         network.map(Action::Network),
         machine.map(Action::Machine),
         client.map(Action::Client),
+        after("let", binding),
     ))
     .parse_next(input)
 }

@@ -119,7 +119,7 @@ pub enum Fact {
     /// This replica, or any replica, is the Raft leader.
     Leader(Option<Spanned<NodeSelector>>),
     /// This node leads this epoch, and no node leads a higher one.
-    Leads(Spanned<NodeId>, i32),
+    Leads(Spanned<NodeSelector>, i32),
     /// `ready`: a controller is active and has committed a metadata.version.
     Ready,
     /// `advanced`: one of these nodes is active, and its high watermark is above this offset.
@@ -130,7 +130,7 @@ pub enum Fact {
     /// The voter set of the leader is committed and contains this node.
     Voter(Spanned<NodeId>),
     /// Like `Voter`, and the voter has an endpoint at this port.
-    VoterAt(Spanned<NodeId>, u16),
+    VoterAt(Spanned<NodeSelector>, u16),
     /// The voter set of the leader is committed and does not contain this node.
     NonVoter(Spanned<NodeId>),
     /// Like `Voter`, for every node that has a role.

@@ -13,7 +13,7 @@ use super::grammar::{
     record_expected,
 };
 use super::names;
-use super::nodes::{node, nodes};
+use super::nodes::{fixed_node, node, nodes};
 use crate::Spanned;
 use crate::action::{NodeSelector, Nodes};
 use crate::condition::{Clause, Condition, Fact, OnNode, Polarity, Quantifier};
@@ -110,24 +110,26 @@ fn cluster_facts(input: &mut Input<'_>) -> ParseResult<Fact> {
 }
 
 fn role_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
-    let voter_id =
-        (node_number, opt(after("port", number("a port")))).map(|(id, port)| match port {
-            Some(port) => Fact::VoterAt(id, port),
-            None => Fact::Voter(id),
-        });
+    let voter = (fixed_node, opt(after("port", number("a port")))).map(|(node, port)| {
+        match (node.value.id(), port) {
+            (_, Some(port)) => Fact::VoterAt(node, port),
+            (Some(id), None) => Fact::Voter(Spanned::new(id, node.span)),
+            (None, None) => Fact::Voters(node),
+        }
+    });
     alt((
         after("active", opt(group.node())).map(Fact::Active),
         after("claimed", opt(group.node())).map(Fact::Claimed),
         after("leader", opt(group.node())).map(Fact::Leader),
         after(
             "leads",
-            seq!(Fact::Leads(node_number, after("epoch", number("an epoch")))),
+            seq!(Fact::Leads(fixed_node, after("epoch", number("an epoch")))),
         ),
         after(
             "advanced",
             seq!(Fact::MovedOn(nodes, after("beyond", number("an offset")))),
         ),
-        after("voter", alt((voter_id, node.map(Fact::Voters)))),
+        after("voter", alt((voter, node.map(Fact::Voters)))),
         after(
             "non-voter",
             alt((node_number.map(Fact::NonVoter), node.map(Fact::NonVoters))),

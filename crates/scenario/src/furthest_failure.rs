@@ -1,5 +1,6 @@
 //! Builds the error message of a line from what the parsers expected at the furthest position.
 
+use crate::action::NodeName;
 use crate::token::Token;
 use crate::{Problem, nearest};
 
@@ -44,9 +45,18 @@ pub(crate) struct FurthestFailure {
     pub(crate) fatal_error: Option<Problem>,
     /// The nesting depth of the command being parsed.
     pub(crate) depth: usize,
+    /// The words that `let` has made names of nodes.
+    pub(crate) names: Vec<NodeName>,
 }
 
 impl FurthestFailure {
+    pub(crate) fn with_names(names: &[NodeName]) -> Self {
+        FurthestFailure {
+            names: names.to_vec(),
+            ..FurthestFailure::default()
+        }
+    }
+
     pub(crate) fn record(&mut self, position: usize, expected: Expected) {
         if position > self.position {
             self.position = position;

@@ -10,7 +10,7 @@
 //!
 //! Reading order: [`action`] and [`condition`] (the syntax tree types, which generated runs also use), [`document`] (a
 //! scenario), [`command`] (its commands; [`verbs`] parses and prints each group), `grammar`, [`parse`](mod@parse),
-//! [`check`](mod@check), [`limits`], [`parameters`] and [`axis`], [`old`] (files of earlier versions).
+//! [`check`](mod@check), [`limits`], [`parameters`], [`axis`] and [`variants`], [`old`] (files of earlier versions).
 //!
 //! ```
 //! use scenario::parse;
@@ -53,9 +53,11 @@ mod rewrite;
 pub mod rule_file;
 mod schedule;
 pub mod secrets;
+mod selectors;
 mod span;
 mod token;
 mod url;
+pub mod variants;
 pub mod verbs;
 
 #[cfg(test)]
@@ -71,8 +73,11 @@ pub use invariant_ids::PERMITTED_EXITS;
 pub use limits::VERSION;
 pub use names::{check_feature, feature_level};
 pub use nearest::{nearest, nearest_key};
-pub use parse::{expand_parameters, parse, parse_command};
+pub use parse::{
+    expand_parameters, parse, parse_command, parse_command_with_any_names, parse_with_names,
+};
 pub use problem::Problem;
+pub use rewrite::line_ending;
 pub use secrets::without_secrets;
 pub use span::{LineColumn, Span, Spanned};
 pub use token::unquoted;

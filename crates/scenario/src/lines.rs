@@ -16,6 +16,7 @@ use super::limits::{MAX_DEPTH, MAX_LINE_BYTES, VERSION};
 use super::parameters::Parameters;
 use super::token::{LineTokens, Token, lines, tokenize};
 use super::verbs::time::{Timing, end};
+use crate::action::NodeName;
 use crate::{Problem, Span, Spanned};
 
 /// Parses the tokens of a line.
@@ -25,15 +26,15 @@ pub(crate) type ParseTokens<'a> = &'a dyn Fn(&[Token]) -> Result<ParsedLine, Pro
 pub(crate) type Adapt = fn(&mut [Token], ParseTokens<'_>) -> Result<ParsedLine, Problem>;
 
 /// Parses the lines of a scenario. It stops at the first error.
-pub(crate) fn parse_lines(text: &str, adapt: Adapt) -> Result<Scenario, Problem> {
-    // Such a file would be one line, in which the first comment hides all later commands.
-    if let Some(at) = text.trim_end().find('\r').filter(|_| !text.contains('\n')) {
-        let problem = Problem::new(at..at + 1, "the lines of this file end with CR alone");
-        return Err(problem.with_suggestion("save it with LF or CRLF line endings"));
-    }
+pub(crate) fn parse_lines(
+    text: &str,
+    names: &[NodeName],
+    adapt: Adapt,
+) -> Result<Scenario, Problem> {
     let mut reader = Reader {
         lines: lines(text).collect_vec().into_iter().peekable(),
         parameters: Parameters::of(text)?,
+        names: [names, &names_in(text)[..]].concat(),
         adapt,
         end: text.len(),
     };
@@ -42,8 +43,8 @@ pub(crate) fn parse_lines(text: &str, adapt: Adapt) -> Result<Scenario, Problem>
 }
 
 /// Parses one command, as written on a line of a scenario.
-pub(crate) fn parse_one(text: &str, adapt: Adapt) -> Result<Command, Problem> {
-    match parse_line(text, 0, &Parameters::default(), adapt)? {
+pub(crate) fn parse_one(text: &str, names: &[NodeName], adapt: Adapt) -> Result<Command, Problem> {
+    match parse_line(text, 0, &Parameters::default(), names, adapt)? {
         // Reject a `try` or `refused` prefix: it sets the statement's expected outcome (`demand`), which a `Command` cannot hold.
         ParsedLine::Statement(statement)
             if statement.expected_outcome() == ExpectedOutcome::Effect =>
@@ -52,6 +53,19 @@ pub(crate) fn parse_one(text: &str, adapt: Adapt) -> Result<Command, Problem> {
         }
         _ => Err(Problem::new(0..text.len(), "there is no command here")),
     }
+}
+
+/// The names that the `let` lines of a text give. A line cannot be parsed without them, because a list of nodes has no other end.
+fn names_in(text: &str) -> Vec<NodeName> {
+    let mut names = Vec::new();
+    for (line, _) in lines(text).filter(|(line, _)| line.contains("let")) {
+        for [word, name] in tokenize(line, 0).unwrap_or_default().tokens.array_windows() {
+            if word.kind.as_written() == "let" {
+                names.extend(NodeName::new(name.kind.as_written()));
+            }
+        }
+    }
+    names
 }
 
 /// The text after the `|` of a line of expected output.
@@ -71,6 +85,7 @@ pub(crate) enum ParsedLine {
 struct Reader<'a> {
     lines: Peekable<vec::IntoIter<(&'a str, usize)>>,
     parameters: Parameters,
+    names: Vec<NodeName>,
     adapt: Adapt,
     /// The length of the text.
     end: usize,
@@ -87,7 +102,7 @@ impl Reader<'_> {
         while let Some((line, start)) = self.lines.next() {
             let error = |message| Problem::new(start..start + line.len(), message);
             body.push(
-                match parse_line(line, start, &self.parameters, self.adapt)? {
+                match parse_line(line, start, &self.parameters, &self.names, self.adapt)? {
                     ParsedLine::Other(line) => line,
                     ParsedLine::Output => {
                         return Err(error("there is no command above this output"));
@@ -133,6 +148,7 @@ fn parse_line(
     line: &str,
     start: usize,
     parameters: &Parameters,
+    names: &[NodeName],
     adapt: Adapt,
 ) -> Result<ParsedLine, Problem> {
     let text = line.trim_start();
@@ -152,18 +168,22 @@ fn parse_line(
     }
     let LineTokens { tokens, comment } = tokenize(line, start)?;
     adapt(&mut parameters.substitute(tokens), &|tokens| {
-        parse_tokens(tokens, comment.clone())
+        parse_tokens(tokens, comment.clone(), names)
     })
 }
 
-fn parse_tokens(tokens: &[Token], comment: Option<String>) -> Result<ParsedLine, Problem> {
+fn parse_tokens(
+    tokens: &[Token],
+    comment: Option<String>,
+    names: &[NodeName],
+) -> Result<ParsedLine, Problem> {
     let (Some(first), Some(last)) = (tokens.first(), tokens.last()) else {
         let comment = comment.map(ScenarioLine::Comment);
         return Ok(ParsedLine::Other(comment.unwrap_or(ScenarioLine::Blank)));
     };
     let mut input = Stateful {
         input: TokenSlice::new(tokens),
-        state: FurthestFailure::default(),
+        state: FurthestFailure::with_names(names),
     };
     let prefix = outcome_prefix(&mut input).ok().flatten();
     let start = input.peek_token().unwrap_or(last).span.start;
@@ -188,8 +208,13 @@ fn parse_tokens(tokens: &[Token], comment: Option<String>) -> Result<ParsedLine,
     }
 }
 
-/// Returns the declared format version, and rejects a newer one. The check precedes parsing, because a newer file can have unknown commands anywhere.
+/// Returns the declared format version, and rejects a newer one or unreadable line endings. The check precedes parsing, because a newer file can have unknown commands anywhere.
 pub(crate) fn check_version(text: &str) -> Result<Option<u32>, Problem> {
+    // Such a file would be one line, in which the first comment hides all later commands.
+    if let Some(at) = text.trim_end().find('\r').filter(|_| !text.contains('\n')) {
+        let problem = Problem::new(at..at + 1, "the lines of this file end with CR alone");
+        return Err(problem.with_suggestion("save it with LF or CRLF line endings"));
+    }
     let mut declared = None;
     for (text, start) in lines(text) {
         let command = text.split('#').next().unwrap_or_default();

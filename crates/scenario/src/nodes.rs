@@ -3,11 +3,14 @@ use std::fmt;
 use itertools::Itertools;
 use records::NodeId;
 use winnow::combinator::{alt, repeat};
+use winnow::error::{EmptyError, ErrMode};
 use winnow::prelude::*;
+use winnow::stream::Stream;
 
-use super::grammar::{Input, ParseResult, after, keyword, node_number, word_of_kind};
+use super::grammar::{Input, ParseResult, after, keyword, node_number, refuse, word_of_kind};
 use crate::Spanned;
-use crate::action::{NodeSelector, Nodes, ZoneName};
+use crate::action::{Action, NodeName, NodeSelector, Nodes, ZoneName};
+use crate::token::TokenKind;
 
 impl fmt::Display for Nodes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -15,11 +18,11 @@ impl fmt::Display for Nodes {
     }
 }
 
-/// Parses a node id, or a role: `leader`, `followers`, `all`.
+/// Parses a node id, a name, or a role: `leader`, `followers`, `all`.
 pub(crate) fn node(input: &mut Input<'_>) -> ParseResult<Spanned<NodeSelector>> {
     let role = |word, selector| keyword(word).map(move |span| Spanned::new(selector, span));
     alt((
-        node_number.map(numbered),
+        fixed_node,
         role("leader", NodeSelector::Leader),
         role("old-leader", NodeSelector::OldLeader),
         role("followers", NodeSelector::Followers),
@@ -34,6 +37,36 @@ pub(crate) fn node(input: &mut Input<'_>) -> ParseResult<Spanned<NodeSelector>> 
             .map(|name| Spanned::new(NodeSelector::Zone(name.value), name.span)),
     ))
     .parse_next(input)
+}
+
+/// Parses a node id or a name.
+pub(crate) fn fixed_node(input: &mut Input<'_>) -> ParseResult<Spanned<NodeSelector>> {
+    alt((node_number.map(numbered), named)).parse_next(input)
+}
+
+/// Error messages do not offer a name, because most files have none.
+fn named(input: &mut Input<'_>) -> ParseResult<Spanned<NodeSelector>> {
+    if !input.state.names.is_empty()
+        && let Some(token) = input.peek_token()
+        && let TokenKind::Word(word) = &token.kind
+        && let Some(name) = NodeName::new(word).filter(|name| input.state.names.contains(name))
+    {
+        input.next_token();
+        return Ok(Spanned::new(NodeSelector::Named(name), token.span.clone()));
+    }
+    Err(ErrMode::Backtrack(EmptyError))
+}
+
+/// Parses what follows `let`.
+pub(crate) fn binding(input: &mut Input<'_>) -> ParseResult<Action> {
+    let kind = "a name that is no keyword, such as `victim` in `let victim = follower`";
+    let name = word_of_kind(input, kind, NodeName::new)?;
+    let node = after("=", node).parse_next(input)?;
+    if node.value.is_group() {
+        let message = format!("`{node}` can be several nodes, and a name stands for one");
+        return refuse(input, node.span, message, "write a role such as `follower`");
+    }
+    Ok(Action::Let(name, node))
 }
 
 fn numbered(id: Spanned<NodeId>) -> Spanned<NodeSelector> {

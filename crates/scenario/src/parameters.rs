@@ -10,6 +10,7 @@ use crate::token::{Token, TokenKind, lines, stray_quote, tokenize, word_or_quote
 use crate::{Problem, Span, Spanned};
 
 pub(crate) const KEYWORD: &str = "parameter";
+pub(crate) const QUOTE_ADVICE: &str = "a value with `$` goes in double quotes";
 
 /// The parameters of a text, and the tokens that use them.
 #[derive(Debug, Default)]
@@ -34,7 +35,67 @@ fn is_node_list(value: &str) -> bool {
     words.all(|word| word.parse::<u32>().is_ok())
 }
 
+fn is_name(word: &str) -> bool {
+    word.starts_with(|c: char| c.is_ascii_alphabetic()) && word.chars().all(is_name_character)
+}
+
+/// Splits what follows a `$` into the name and the rest.
+fn split_name(part: &str) -> (&str, &str) {
+    let braced = part.strip_prefix('{').and_then(|rest| rest.split_once('}'));
+    let end = part.find(|c| !is_name_character(c)).unwrap_or(part.len());
+    braced.unwrap_or(part.split_at(end))
+}
+
+/// A `$NAME` or `${NAME}` that no value replaces, because it is in quotes, or because the text has no parameters.
+pub(crate) struct LiteralUse<'a> {
+    pub(crate) line: &'a str,
+    pub(crate) token: Token,
+    /// The error, if this is not plain text.
+    pub(crate) problem: Problem,
+}
+
 impl Parameters {
+    /// The words that look like a parameter and are none. A condition about such a word would check nothing.
+    pub(crate) fn literal_uses<'a>(&self, text: &'a str) -> Vec<LiteralUse<'a>> {
+        let mut uses = Vec::new();
+        for (line, start) in lines(text).filter(|(line, _)| line.contains('$')) {
+            let tokens = tokenize(line, start).unwrap_or_default().tokens;
+            let verb = tokens.first().map(|token| token.kind.as_written());
+            if matches!(verb, Some("|" | "title" | "shows")) {
+                continue;
+            }
+            for token in tokens.clone() {
+                let problem = self.literal_problem(&token, &text[token.span.clone()], verb);
+                uses.extend(problem.map(|problem| LiteralUse {
+                    line,
+                    token,
+                    problem,
+                }));
+            }
+        }
+        uses
+    }
+
+    fn literal_problem(&self, token: &Token, written: &str, verb: Option<&str>) -> Option<Problem> {
+        let is_quoted = matches!(token.kind, TokenKind::Text(_));
+        let dollars = written.match_indices('$').map(|(at, _)| at);
+        let dollars = dollars.filter(|at| !(is_quoted && written[..*at].ends_with('\\')));
+        let mut names = dollars.map(|at| split_name(&written[at + 1..]).0);
+        let span = token.span.clone();
+        if is_quoted {
+            let name = names.find(|name| self.values.contains_key(*name))?;
+            let message = format!("in quotes, ${name} is not the parameter `{name}`");
+            let advice = format!("remove the quotes, or write \\${name} for this very text");
+            return Some(Problem::new(span, message).with_suggestion(advice));
+        }
+        let name = names.find(|name| is_name(name))?;
+        if verb == Some(KEYWORD) {
+            let message = "a default cannot use a parameter";
+            return Some(Problem::new(span, message).with_suggestion(QUOTE_ADVICE));
+        }
+        self.value(name, &span).err()
+    }
+
     pub(crate) fn of(text: &str) -> Result<Self, Problem> {
         let mut parameters = Parameters::default();
         for (line, start) in lines(text).filter(|(line, _)| is_declaration(line)) {
@@ -72,9 +133,7 @@ impl Parameters {
             return Err(error("a parameter needs a name and a default"));
         };
         let name = name.kind.as_written();
-        if !name.starts_with(|c: char| c.is_ascii_alphabetic())
-            || !name.chars().all(is_name_character)
-        {
+        if !is_name(name) {
             return Err(error(
                 "the name of a parameter has only letters, digits, `-` and `_`",
             ));
@@ -115,9 +174,7 @@ impl Parameters {
             return Err(Problem::new(token.span.clone(), message));
         }
         for part in parts {
-            let braced = part.strip_prefix('{').and_then(|rest| rest.split_once('}'));
-            let end = part.find(|c| !is_name_character(c)).unwrap_or(part.len());
-            let (name, rest) = braced.unwrap_or(part.split_at(end));
+            let (name, rest) = split_name(part);
             text.push_str(&self.value(name, &token.span)?.value);
             text.push_str(rest);
             used.insert(name.to_owned());
@@ -140,9 +197,7 @@ impl Parameters {
         self.values.get(name).ok_or_else(|| {
             let names: Vec<&str> = self.values.keys().map(String::as_str).collect();
             let advice = if names.is_empty() {
-                format!(
-                    "declare it with the line `{KEYWORD} {name} DEFAULT`, and use it as ${name}"
-                )
+                format!("declare it with the line `{KEYWORD} {name} DEFAULT`; {QUOTE_ADVICE}")
             } else {
                 format!("the file declares {}", names.join(", "))
             };
@@ -181,6 +236,22 @@ impl Parameters {
         }
         without_lines(&text, |line| self.is_declared_by(line))
     }
+
+    /// The text with these values as the defaults. It lacks the transcript, which belongs to other values.
+    pub(crate) fn bind(&self, text: &str, values: &[(String, String)]) -> Result<String, Problem> {
+        let mut edits = BTreeMap::new();
+        for (name, value) in values {
+            let span = self.value(name, &(0..0))?.span.clone();
+            edits.insert(span.start, (span, word_or_quoted(value)));
+        }
+        let mut text = text.to_owned();
+        for (span, value) in edits.into_values().rev() {
+            text.replace_range(span, &value);
+        }
+        Ok(without_lines(&text, |line| {
+            line.trim_start().starts_with('|')
+        }))
+    }
 }
 
 /// Empties some lines, so that the others keep their numbers.
@@ -189,25 +260,4 @@ fn without_lines(text: &str, is_removed: impl Fn(&str) -> bool) -> String {
     lines
         .map(|line| if is_removed(line) { "\n" } else { line })
         .collect()
-}
-
-/// The text with these values as the defaults of its parameters. It lacks the transcript, which belongs to other values.
-///
-/// # Errors
-///
-/// If the text does not declare one of the names.
-pub fn bind(text: &str, values: &[(String, String)]) -> Result<String, Problem> {
-    let parameters = Parameters::of(text)?;
-    let mut edits = BTreeMap::new();
-    for (name, value) in values {
-        let span = parameters.value(name, &(0..0))?.span.clone();
-        edits.insert(span.start, (span, word_or_quoted(value)));
-    }
-    let mut text = text.to_owned();
-    for (span, value) in edits.into_values().rev() {
-        text.replace_range(span, &value);
-    }
-    Ok(without_lines(&text, |line| {
-        line.trim_start().starts_with('|')
-    }))
 }

@@ -25,7 +25,8 @@ fn edit(text: &str, mut edits: Vec<(Span, String)>) -> String {
     out + &text[copied_up_to..]
 }
 
-fn line_ending(text: &str) -> &'static str {
+/// The line ending that `text` uses.
+pub fn line_ending(text: &str) -> &'static str {
     if text.contains("\r\n") { "\r\n" } else { "\n" }
 }
 

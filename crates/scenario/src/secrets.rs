@@ -4,7 +4,7 @@
 
 use releases::{is_known_key, may_be_secret};
 
-use crate::action::{ClientAction, Declaration, MetadataRequest};
+use crate::action::{ClientAction, Declaration, MetadataRequest, NodeName};
 use crate::condition::{Condition, Entity, Fact};
 use crate::embedded_secrets::{is_token_id, joined_line_start};
 use crate::old::parse_command_as_written;
@@ -143,8 +143,24 @@ fn continues_value(line: &str) -> bool {
         .filter(|rest| !rest.contains('"'));
     !line.trim_start().starts_with(['#', '|'])
         && !["", "end"].contains(&line.trim())
-        && parse_command_as_written(unquoted.unwrap_or(line))
+        && parse_command_as_written(unquoted.unwrap_or(line), &[])
             .is_err_and(|problem| problem.span.start == start && problem.suggestion.is_none())
+}
+
+/// Parses a command whose file is not known, and takes a word for the name of a node if nothing else fits.
+pub(crate) fn parse_with_any_names(line: &str) -> Result<Command, Problem> {
+    let mut names = Vec::new();
+    let first = parse_command_as_written(line, &names);
+    let mut result = first.clone();
+    while let Err(problem) = &result {
+        let word = line.get(problem.span.clone()).unwrap_or_default();
+        match NodeName::new(word.split_once(':').map_or(word, |(node, _)| node)) {
+            Some(name) if !names.contains(&name) => names.push(name),
+            _ => return first,
+        }
+        result = parse_command_as_written(line, &names);
+    }
+    result
 }
 
 /// Masks a command. Returns `None` if the line does not parse, or cannot contain a secret.
@@ -156,7 +172,7 @@ fn mask_command(line: &str) -> Option<String> {
     {
         return None;
     }
-    let command = parse_command_as_written(line).ok()?;
+    let command = parse_with_any_names(line).ok()?;
     let properties = properties(&command);
     let tokens = tokenize(line, 0).ok()?.tokens;
     let mut masked = mask_urls(line);

@@ -202,7 +202,7 @@ pub(crate) fn word_or_quoted(text: &str) -> String {
         && stray_quote(text).is_none()
         && !text
             .chars()
-            .any(|c| c.is_whitespace() || matches!(c, '"' | '|') || needs_escape(c));
+            .any(|c| c.is_whitespace() || matches!(c, '"' | '|' | '$') || needs_escape(c));
     if bare { text.to_owned() } else { quoted(text) }
 }
 

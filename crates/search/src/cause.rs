@@ -7,7 +7,7 @@ use engine::observer::{EventData, Importance, JournalEntry, JournalEvent};
 use records::NodeId;
 use world::TraceEvent;
 
-use super::removable::{ends_fault, is_fault};
+use super::removable::is_fault;
 
 /// Maps each node to the position of one of its entries in the journal (the event log of a run).
 type VectorClock = BTreeMap<NodeId, usize>;
@@ -77,7 +77,7 @@ fn fault_positions(journal: &[JournalEntry], frontier: &VectorClock) -> Vec<usiz
                 false
             }
             _ => match &entry.what {
-                JournalEvent::Acted { action, .. } => is_fault(action) || ends_fault(action),
+                JournalEvent::Acted { action, .. } => is_fault(action) || action.ends_fault(),
                 JournalEvent::BrokerExited(..) => true,
                 _ => matches!(entry.data, EventData::Exit(_)),
             },

@@ -23,7 +23,7 @@ use world::DownReason;
 use super::failure::Failure;
 use super::fewer_nodes::without_node;
 use super::inputs::ScenarioInputs;
-use super::removable::{Removable, ends_fault};
+use super::removable::Removable;
 use super::script::{Script, command_count, for_each_executed, only_prints_or_checks};
 use super::shrink::{FindFirst, find_first_result, is_stopped, run};
 
@@ -327,7 +327,7 @@ impl Search<'_> {
                 && !self.is_failed_expectation(statement)
                 && is_ever_removable(command)
                 && (!command.is_wait() || (may_remove_waits && index < last_action))
-                && !command.action().is_some_and(ends_fault)
+                && !command.action().is_some_and(scenario::Action::ends_fault)
                 && !command.client_action().is_some_and(is_needed)
         };
         let remaining = self.best.iter().enumerate();

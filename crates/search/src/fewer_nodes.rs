@@ -33,9 +33,12 @@ fn remove_from_declaration(declaration: &mut Declaration, removed: NodeId) -> bo
             let removed_server = address(removed);
             let mut servers = value.split(',').filter(|server| *server != removed_server);
             *value = servers.join(",");
-            node.as_ref().is_none_or(|id| id.value != removed)
+            node.as_ref()
+                .is_none_or(|node| node.value.id() != Some(removed))
         }
-        Declaration::Unset { node, .. } => node.as_ref().is_none_or(|id| id.value != removed),
+        Declaration::Unset { node, .. } => node
+            .as_ref()
+            .is_none_or(|node| node.value.id() != Some(removed)),
         _ => true,
     }
 }
@@ -61,7 +64,7 @@ fn remove_from_action(action: &mut Action, removed: NodeId) -> bool {
         Action::Network(network) => !network.link_ends().into_iter().flatten().any(is_removed),
         Action::Client(request) => !names_node(request, removed),
         // Other disk actions target one or two nodes. If they target the removed node, the smaller scenario is invalid and is discarded.
-        Action::Disk(_) => true,
+        Action::Disk(_) | Action::Let(..) => true,
     }
 }
 

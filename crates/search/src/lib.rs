@@ -31,6 +31,7 @@
 
 mod attribution;
 mod cause;
+mod declared_changes;
 #[cfg(test)]
 mod evidence_tests;
 pub mod exhaust;
@@ -55,6 +56,7 @@ mod timeouts;
 pub mod workload;
 
 pub use cause::cause_of_violation;
+pub use declared_changes::{ChangeEffects, unused_changes};
 pub use engine::playback::InputFiles;
 pub use expectation::{ShrunkExpectation, shrink_expectation};
 pub use failure::Failure;

@@ -72,17 +72,6 @@ impl Removable {
     }
 }
 
-pub(super) fn ends_fault(action: &Action) -> bool {
-    match action {
-        Action::Process(process) => {
-            matches!(process, ProcessAction::Resume(_) | ProcessAction::Disarm(_))
-        }
-        Action::Network(NetworkAction::Resolve { name, to, .. }) => to.as_ref() == Some(name),
-        Action::Network(_) | Action::Machine(_) => !is_fault(action),
-        Action::Disk(_) | Action::Client(_) => false,
-    }
-}
-
 pub(super) fn is_fault(action: &Action) -> bool {
     match action {
         Action::Process(process) => !matches!(
@@ -98,7 +87,7 @@ pub(super) fn is_fault(action: &Action) -> bool {
             MachineAction::Clock(_, ClockChange::Steady)
                 | MachineAction::Disk(_, DiskState::Healthy)
         ),
-        Action::Disk(_) | Action::Client(_) => false,
+        Action::Disk(_) | Action::Client(_) | Action::Let(..) => false,
     }
 }
 
@@ -119,7 +108,7 @@ pub(super) fn majority_keeps_its_disks(script: &Script) -> bool {
                 ProcessAction::LoseUnsynced(nodes, _) | ProcessAction::Flip { nodes, .. },
             )
             | Action::Disk(DiskAction::Wipe(nodes)) => damaged.extend(ids(nodes)),
-            Action::Disk(DiskAction::Restore { node, .. }) => damaged.extend([Some(node.value)]),
+            Action::Disk(DiskAction::Restore { node, .. }) => damaged.extend([node.value.id()]),
             Action::Disk(DiskAction::Format(format)) => {
                 let targets = ids(&format.nodes).into_iter();
                 damaged.extend(targets.filter(|id| !formatted.insert(*id)));

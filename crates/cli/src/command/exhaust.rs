@@ -196,13 +196,16 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         .iter()
         .map(|(end, path)| (&end.answers, path.count, path));
     summary.observed = observe::groups(&options.questions, paths, repeat);
-    summary.unused_rules = outcomes::unused_in_scenario(&source.text, &options, |id| {
-        let reverted = search_from(start, &outcomes::revert_rule(&options, id));
-        // If the effect of a change cannot be determined, it is assumed to have one.
-        reverted
-            .and_then(Result::ok)
-            .is_none_or(|reverted| differs(args, &jobs, (&search, &summary), reverted))
-    });
+    // If the effect of a change cannot be determined, it is assumed to have one.
+    let has_effect = |reverted: &Options| {
+        let reverted = search_from(start, reverted).and_then(Result::ok);
+        reverted.is_none_or(|reverted| differs(args, &jobs, (&search, &summary), reverted))
+    };
+    let effects =
+        search::ScenarioInputs::new(&scenario, &options, &inputs).change_effects(has_effect);
+    let revert = |id| has_effect(&outcomes::revert_rule(&options, id));
+    summary.unused_rules = outcomes::unused_in_scenario(&source.text, &options, revert);
+    (summary.results.batch.doubts).extend(outcomes::doubts_about(&effects));
     outcomes::warn_unused_rules(console, &summary.unused_rules, "every path is")?;
     summary.add_doubts(&scenario, &options);
     output_results(args, &search, &summary, &reproducer, &inputs, console)

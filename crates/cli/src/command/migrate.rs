@@ -25,7 +25,7 @@ use crate::output::{line_at, nonzero, overwrite, reject};
 
 const AFTER_HELP: &str = "\
 Every command reads older files as they are, so converting them is optional. A converted file has the same run and the same result, \
-also if it fails, and its transcript gets the current wording. One in `environment lan` can have another run, and its transcript is renewed. The files are rewritten in place, so keep them under version control and read the diff.\n\n\
+also if it fails, and its transcript gets the current wording. One from before version 5 in `environment lan` can have another run, and its transcript is renewed. The files are rewritten in place, so keep them under version control and read the diff.\n\n\
 Exit status: 0 all scenarios have the current version; 2 a scenario cannot be read or run.";
 
 const MAX_SEED_TO_TRY: u64 = 100;
@@ -202,10 +202,11 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
 }
 
 fn after_version(text: &str, declaration: &str) -> String {
-    let mut lines: Vec<&str> = text.lines().collect();
+    let mut lines: Vec<&str> = text.split_inclusive('\n').collect();
     let version = lines.iter().position(|line| line.starts_with("version "));
-    lines.insert(version.map_or(0, |index| index + 1), declaration);
-    lines.join("\n") + "\n"
+    let line = declaration.to_owned() + scenario::line_ending(text);
+    lines.insert(version.map_or(0, |index| index + 1), &line);
+    lines.concat()
 }
 
 /// The transcript of `new`, but with the old lines wherever they have failed, so that they still do.

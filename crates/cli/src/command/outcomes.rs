@@ -240,6 +240,14 @@ pub(crate) fn doubts_of(unused: &[String], options: &Options) -> Vec<Doubt> {
     doubts(unused, &requested_rules(options))
 }
 
+/// The doubts about the bugs and rule sets that the lines of one scenario name.
+pub(crate) fn doubts_about(effects: &search::ChangeEffects) -> Vec<Doubt> {
+    let unused = search::unused_changes([effects]).into_iter();
+    unused
+        .map(|name| Doubt::NoEffect(name.to_owned()))
+        .collect()
+}
+
 /// The rules that `options` change.
 fn requested_rules(options: &Options) -> Vec<RuleChange> {
     changed_rules(options.release, &options.bug_overrides)

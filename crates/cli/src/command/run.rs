@@ -84,15 +84,8 @@ pub(crate) fn run_sources(
         for report in reports.iter_mut().filter(|_| has_summary) {
             seeds::add_examples(report, args.report.is_some());
         }
-        // A bug is compared only if the verdict depends on that.
-        let has_failed = reports.iter().any(RunReport::has_failed);
-        let bugs = if has_failed || reports.is_empty() {
-            &[][..]
-        } else {
-            injected
-        };
         (unfinished_count == 0)
-            .then(|| catch_interrupt(|| seeds::unused_changes(&reports, args.seeds, bugs)))?
+            .then(|| catch_interrupt(|| find_unused_changes(&mut reports, args, injected)))?
     });
     let (is_interrupted, unused_rules) = (unused_rules.is_none(), unused_rules.unwrap_or_default());
     builds.check()?;
@@ -133,6 +126,23 @@ pub(crate) fn run_sources(
     keep_result?;
     save_result?;
     Ok(exit)
+}
+
+/// Tells each verdict which bugs and rule sets of its lines have changed no run. Returns the ids of all rules and `injected` bugs that have
+/// changed none.
+fn find_unused_changes(
+    reports: &mut [RunReport],
+    args: &RunArgs,
+    injected: &[String],
+) -> Vec<String> {
+    for report in reports.iter_mut() {
+        let effects = seeds::change_effects(report, args.seeds);
+        report.outcome.judgement.unused_changes = search::unused_changes([&effects]);
+    }
+    // A bug is compared only if the verdict depends on that.
+    let is_decided = reports.is_empty() || reports.iter().any(RunReport::has_failed);
+    let bugs = if is_decided { &[][..] } else { injected };
+    seeds::unused_changes(reports, args.seeds, bugs)
 }
 
 /// Runs each scenario, until Ctrl-C. Returns the reports, and the number of scenarios that could not run.

@@ -75,6 +75,7 @@ fn output_results(
         .batch
         .doubts
         .extend(outcomes::doubts_of(&results.unused_rules, sweep.options()));
+    (results.batch.doubts).extend(outcomes::doubts_about(&results.effects));
     outcomes::warn_unused_rules(console, &results.unused_rules, "every run is")?;
     // Write errors are returned only after the results have been printed.
     let write_result = args.write.as_ref().map_or(Ok(()), |dir| {

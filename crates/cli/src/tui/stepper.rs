@@ -11,7 +11,7 @@ use records::NodeId;
 use scenario::command::Command;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
-use scenario::{LineColumn, Problem, check, parse, parse_command};
+use scenario::{LineColumn, Problem, check, parse, parse_command_with_any_names};
 use tui_input::Input;
 
 use super::replay::Replay;
@@ -198,7 +198,7 @@ impl Stepper {
     /// Runs a query such as `log 1`, or inserts a command into the scenario. If the cursor is in the middle of a command,
     /// the new command is scheduled with an `after step N` prefix. Returns the view to show next, or an error message.
     fn execute_command(&mut self, text: &str) -> Result<Mode, String> {
-        let command = parse_command(text).map_err(|problem| summarize(&problem))?;
+        let command = parse_command_with_any_names(text).map_err(|problem| summarize(&problem))?;
         let stop = self.replay.stops()[self.cursor].clone();
         let statement = self.replay.statement(self.cursor);
         // Time can pass after the last event of a `run` command, so an action on the next line would run too late.
@@ -306,7 +306,7 @@ impl Stepper {
 
     fn go_to_condition(&mut self, text: &str) -> Result<Mode, String> {
         let line = format!("expect {text}");
-        let command = parse_command(&line).map_err(|problem| summarize(&problem))?;
+        let command = parse_command_with_any_names(&line).map_err(|problem| summarize(&problem))?;
         let Some(Assertion::Expect(condition, _)) = command.as_assertion() else {
             return Err(format!("`{text}` is not a condition"));
         };

@@ -102,7 +102,7 @@ impl Judgement {
         RunKind {
             result: self.result(),
             failures,
-            doubts: self.stopped_checks().map(Doubt::from).collect(),
+            doubts: self.doubts().collect(),
         }
     }
 }

@@ -46,6 +46,8 @@ pub struct Judgement {
     pub(crate) mismatches: Vec<Problem>,
     pub(crate) warnings: Vec<Problem>,
     pub(crate) notes: Vec<Problem>,
+    /// The bugs and rule sets that the scenario names, and without which its runs are the same.
+    pub unused_changes: Vec<&'static str>,
 }
 
 impl Judgement {
@@ -107,7 +109,7 @@ impl Judgement {
             return RunResult::Failed;
         }
         let results = self.violations().map(|entry| self.result_of(entry));
-        let doubt = self.stopped_checks().next().map(|_| RunResult::NoVerdict);
+        let doubt = self.doubts().next().map(|_| RunResult::NoVerdict);
         results.chain(doubt).max().unwrap_or_default()
     }
 
@@ -146,11 +148,15 @@ impl Judgement {
         skips.filter(|skip| self.policy.doubts(*skip))
     }
 
+    /// Why the run has no verdict, unless it has failed.
+    pub fn doubts(&self) -> impl Iterator<Item = Doubt> {
+        let unused = (self.unused_changes.iter()).map(|name| Doubt::NoEffect((*name).to_owned()));
+        self.stopped_checks().map(Doubt::from).chain(unused)
+    }
+
     /// Whether nothing fails the run, which gives exit status 0. It may have accepted or expected violations: see [`Self::result`].
     pub fn passed(&self) -> bool {
-        self.assertions_hold()
-            && !self.has_other_failure()
-            && self.stopped_checks().next().is_none()
+        self.assertions_hold() && !self.has_other_failure() && self.doubts().next().is_none()
     }
 
     /// Like [`Self::passed`], but ignores output, warnings and stopped checks.
@@ -388,8 +394,8 @@ impl fmt::Display for Judgement {
                 write!(f, "\n{name} (severity {severity}): {sentence}")?;
             }
         }
-        for skip in self.stopped_checks() {
-            write!(f, "\nno verdict: {}", Doubt::from(skip))?;
+        for doubt in self.doubts() {
+            write!(f, "\nno verdict: {doubt}")?;
         }
         for problem in self.failed_lines().chain(self.output_mismatches()) {
             write!(f, "\nfailed: {problem}")?;

@@ -35,7 +35,10 @@ impl<H: Host> Operator<'_, H> {
         rest.retain(|id| self.host.run().is_up(*id));
         // A scenario reports that it cannot stop these.
         let named = || nodes.0.iter().map(|selector| selector.value);
-        let is_named = |id: &NodeId| named().any(|selector| selector == NodeSelector::Number(*id));
+        let run = self.host.run();
+        let is_named = |id: &NodeId| {
+            named().any(|selector| !selector.is_group() && run.selector_matches(selector, *id))
+        };
         rest.extend(down.into_iter().filter(is_named));
         self.stop_at_once(&Nodes::from_ids(rest), kill_after)?;
         Ok(running)

@@ -67,9 +67,10 @@ pub fn convert_scenario(
 /// Appends an `expect violation` line for each of the invariants.
 pub fn with_expected_violations(text: &str, invariants: &BTreeSet<&str>) -> String {
     let mut text = text.to_owned();
+    let ending = scenario::line_ending(&text);
     for id in invariants {
-        let separator = if text.ends_with('\n') { "" } else { "\n" };
-        text.extend([separator, "expect violation ", id, "\n"]);
+        let separator = if text.ends_with('\n') { "" } else { ending };
+        text.extend([separator, "expect violation ", id, ending]);
     }
     text
 }

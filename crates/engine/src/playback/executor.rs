@@ -186,7 +186,12 @@ impl<'l, 's> Executor<'l, 's> {
 
     fn dispatch(&mut self, command: &Command, span: &Span) -> Result<(), Problem> {
         if let Command::Declaration(declaration) = command {
-            return self.execute_declaration(declaration, span);
+            return self.execute_declaration(&self.run.pin_declaration(declaration)?, span);
+        }
+        // The roles of a deferred command are resolved when it is due.
+        if command.deferred().is_none() {
+            let moved = self.run.resolve_roles(command, span);
+            self.agent.report_move(moved)?;
         }
         self.in_preamble = false;
         if let Some(Assertion::Expect(condition, _)) = command.as_assertion() {
@@ -196,7 +201,13 @@ impl<'l, 's> Executor<'l, 's> {
             self.agent.fail(&self.run, span, &why);
         }
         match command {
-            Command::Timing(timing) => self.execute_timing(timing, span)?,
+            Command::Timing(timing) => {
+                self.execute_timing(timing, span)?;
+                if command.is_wait() {
+                    let moved = self.run.resolve_roles(command, span);
+                    self.agent.report_move(moved)?;
+                }
+            }
             Command::Action(Action::Process(ProcessAction::Stop(nodes, limit))) => {
                 self.stop(nodes, *limit, span)?;
             }

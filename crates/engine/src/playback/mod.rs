@@ -19,10 +19,12 @@ mod expected;
 mod external;
 mod finish;
 mod history;
+mod idle_declarations;
 mod inspection;
 #[cfg(test)]
 mod limit_tests;
 mod make_leader;
+mod moved_roles;
 mod never;
 pub mod old;
 #[cfg(test)]

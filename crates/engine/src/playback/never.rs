@@ -11,7 +11,7 @@ use crate::run::{Run, Truth, positive_facts};
 
 #[derive(Clone, Debug)]
 pub(super) struct NeverAssertion {
-    condition: Condition,
+    pub(super) condition: Condition,
     /// The condition as quoted in messages; empty before the first evaluation.
     text: String,
     pub(super) span: Span,

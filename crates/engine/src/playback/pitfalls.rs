@@ -37,6 +37,7 @@ pub(super) fn coverage_warnings(scenario: &Scenario, run: &Run) -> Vec<Problem> 
         Some(Problem::new(command.span.clone(), why))
     }));
     warnings.extend(ignored_setting_warnings(scenario, run));
+    warnings.extend(super::idle_declarations::warnings(scenario, run));
     warnings
 }
 
@@ -107,7 +108,7 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
     match fact.unquantified() {
         Fact::SameLog(nodes) | Fact::SameImage(nodes) => {
             let first = nodes.0.first()?.value;
-            let is_single_node = matches!(first, NodeSelector::Number(_))
+            let is_single_node = matches!(first, NodeSelector::Number(_) | NodeSelector::Named(_))
                 && nodes.0.iter().all(|selector| selector.value == first);
             is_single_node.then(|| format!("this compares node {first} only with itself"))
         }
@@ -117,7 +118,7 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
             let role = selectors
                 .find(|role| matches!(role, Active | Follower | Followers | Leader | Running))?;
             Some(format!(
-                "`{role}` means only running nodes, so this is never true; name the nodes by id"
+                "`{role}` means only running nodes, so this is never true; name the nodes by id, or with `let`"
             ))
         }
         Fact::Fenced(nodes) | Fact::Unfenced(nodes) | Fact::InIsr(nodes) => {

@@ -59,6 +59,8 @@ pub(super) struct ScenarioAgent {
     pub(super) failures: Vec<Problem>,
     pub(super) warnings: Vec<Problem>,
     pub(super) notes: Vec<Problem>,
+    /// The last line in which a role has moved, with the advice for it.
+    pub(super) moved_role: Option<Problem>,
     pub(super) policy: Policy,
     pub(super) expected: ExpectedFailures,
     pub(super) never: Vec<NeverAssertion>,
@@ -123,6 +125,7 @@ impl Agent for ScenarioAgent {
                 "a trace shows at most {MAX_TRACE_EVENTS} messages and disk operations"
             ));
         }
+        self.check_roles_of_never(run)?;
         // Check `never` first, because a deferred command may undo the state that this event produced.
         if !self.deferred.is_empty() {
             self.check_never(run);
@@ -260,9 +263,11 @@ impl ScenarioAgent {
     fn fire(&mut self, run: &mut Run, due: &DeferredCommand) -> Result<(), Problem> {
         self.print_journal(run);
         if let Trigger::When(condition) = &due.trigger {
+            self.report_move(run.moved_role(&condition.selectors(), &due.span, due.span.start))?;
             self.expect_exits(run, condition);
             self.print(run, &format!("when: {}", run.spec().echo(&due.command)));
         }
+        self.report_move(run.resolve_roles(&due.command, &due.span))?;
         self.execute(run, &due.command, &due.span)
     }
 
@@ -362,6 +367,7 @@ impl ScenarioAgent {
             {
                 self.expect_last_exit(run, id);
             }
+            self.advise_on_moved_role(&mut problem);
             problem.message = run.placeholders().replace(&problem.message);
             self.failures
                 .extend(self.requirements.record_effect(effect, problem));

@@ -6,7 +6,7 @@ use scenario::action::Declaration;
 use scenario::check::Checker;
 use scenario::command::Command;
 use scenario::document::{Scenario, ScenarioLine, Statement};
-use scenario::parse::parse;
+use scenario::parse::{parse, parse_with_names};
 use scenario::verbs::time::Timing;
 use scenario::{Condition, Problem, Spanned};
 use world::{AdminResponse, TraceOptions, World};
@@ -55,7 +55,7 @@ impl<'l, 's> Session<'l, 's> {
 
     /// Executes commands, and returns their output. Unmet expectations and differences from the expected output go to [`Self::failures`].
     pub fn execute(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
-        let scenario = parse(&format!("{commands}\n"))?;
+        let scenario = parse_with_names(&format!("{commands}\n"), self.checker.node_names())?;
         let mut checker = self.checker.clone();
         checker.check_part(&scenario)?;
         let mut output = Vec::new();
@@ -107,6 +107,11 @@ impl<'l, 's> Session<'l, 's> {
         })?;
         self.executor.check_time(&Timing::RunFor(within), &(0..0))?;
         let is_met = self.executor.advance(within, Some(condition))?;
+        let moved = self
+            .executor
+            .run
+            .resolve_roles(&wait.command.value, &(0..0));
+        self.executor.agent.report_move(moved)?;
         self.executor.agent.print_journal(&self.executor.run);
         let printed = self.executor.agent.take_printed();
         let statement = if is_met {

@@ -35,7 +35,7 @@ impl Line {
             _ => return None,
         };
         node.as_ref()
-            .is_none_or(|node| node.value == id)
+            .is_none_or(|node| node.value.id() == Some(id))
             .then_some((&key.value, value))
     }
 

@@ -73,10 +73,10 @@ impl Run {
                 self.select_all(&format.nodes)
             }
             Action::Disk(DiskAction::Load { node, .. } | DiskAction::Restore { node, .. }) => {
-                vec![node.value]
+                self.select(node.value)
             }
             Action::Disk(DiskAction::Swap(a, b) | DiskAction::Clone { from: a, to: b }) => {
-                vec![a.value, b.value]
+                [self.select(a.value), self.select(b.value)].concat()
             }
             _ => Vec::new(),
         }

@@ -59,6 +59,7 @@ pub(super) enum Expectation {
     /// The id of a known bug that was added or removed.
     Bug(String),
     DefaultRelease,
+    StartTime,
     /// A response to the request with this sequence number.
     Response(u32),
     /// Like `Response`, but the response must report an injected error.
@@ -296,6 +297,9 @@ impl PendingEffect {
             Expectation::Rule(_) => "no message matched",
             Expectation::DefaultRelease => {
                 "no format or first start has taken this release; a node keeps its last one"
+            }
+            Expectation::StartTime => {
+                "no process has started with this time; it applies only to later starts"
             }
             Expectation::Bug(_) => "no process has started since",
             Expectation::Property(_, key) => {

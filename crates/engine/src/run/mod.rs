@@ -45,6 +45,7 @@ mod responses;
     clippy::module_inception,
     reason = "the main type's file bears its name"
 )]
+mod roles;
 mod run;
 mod select;
 pub mod setting;
@@ -67,6 +68,7 @@ pub use question::{Answer, Question};
 pub(crate) use real_nodes::model_only_error;
 pub(crate) use refused_items::{ItemKey, RefusedItem};
 pub use registered_brokers::RegisteredBroker;
+pub use roles::MovedRole;
 pub use run::{Files, Run};
 pub(crate) use select::is_active;
 pub use setting::{ClusterSpec, Delays, Echo};

@@ -1,7 +1,7 @@
 //! Determines whether the delayed effect of a command, such as an armed disk fault, has occurred.
 
 use records::NodeId;
-use scenario::action::{Declaration, NodeSelector, Nodes};
+use scenario::action::{Declaration, Nodes};
 use scenario::{Problem, Span};
 use world::{DiskFault, DiskState, SimDisk};
 
@@ -19,13 +19,7 @@ const EARLY_REQUEST_ERRORS: [&str; 3] = [
 impl Run {
     /// Whether the command selects this node individually. For a selector such as `all`, an effect on any of its nodes is enough.
     pub(super) fn selects_individually(&self, nodes: &Nodes, id: NodeId) -> bool {
-        use NodeSelector::{All, Brokers, Controllers, Followers, Zone};
-        let mut single = nodes.0.iter().filter(|selector| {
-            !matches!(
-                selector.value,
-                All | Brokers | Controllers | Followers | Zone(_)
-            )
-        });
+        let mut single = nodes.0.iter().filter(|selector| !selector.value.is_group());
         single.any(|selector| self.selector_matches(selector.value, id))
     }
 
@@ -132,7 +126,7 @@ impl Run {
                     .no_effect("it does not change the configuration");
             }
             Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {
-                let selected = node.as_ref().map(|node| vec![node.value]);
+                let selected = node.as_ref().map(|node| self.select(node.value));
                 for id in selected.unwrap_or_else(|| self.spec.nodes()) {
                     self.effects
                         .supersede(Expectation::Property(id, key.value.clone()));
@@ -142,6 +136,10 @@ impl Run {
                 self.effects.supersede(Expectation::Bug(bug.value.clone()));
             }
             Declaration::Release(_) => self.effects.supersede(Expectation::DefaultRelease),
+            // The reader of older files adds a line that has no text.
+            Declaration::StartTime(..) if !span.is_empty() => {
+                self.effects.supersede(Expectation::StartTime);
+            }
             _ => {}
         }
     }

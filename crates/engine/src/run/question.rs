@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
-use scenario::{Condition, Problem, parse_command};
+use scenario::{Condition, Problem, parse_command_with_any_names};
 
 use super::{Run, Truth};
 use crate::observer::BootstrapOutcome;
@@ -43,7 +43,7 @@ impl FromStr for Question {
             "features" => return Ok(Question::Features),
             "voters" => return Ok(Question::Voters),
             "bootstrap" => return Ok(Question::Bootstrap),
-            text => parse_command(&format!("expect {text}"))?
+            text => parse_command_with_any_names(&format!("expect {text}"))?
                 .condition()
                 .cloned(),
         };

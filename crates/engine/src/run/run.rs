@@ -17,6 +17,7 @@ use super::output_log::OutputLog;
 use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;
 use super::responses::{describe, kraft_version_detail, response_code};
+use super::roles::Roles;
 use super::setting::ClusterSpec;
 use super::snapshot_readers::SnapshotReaders;
 use crate::observer::{EventDetail, JournalEntry, JournalEvent, Observer, ResponseCode};
@@ -45,6 +46,7 @@ pub struct Run {
     /// How often the storage tool has been invoked. Each invocation generates ids from its own random stream.
     pub(super) format_count: u32,
     pub(crate) effects: Effects,
+    pub(super) roles: Roles,
     pub(crate) requests: AdminRequests,
     /// When the last fault of the network, a disk or a clock was injected, or the last pause began.
     pub(super) last_fault_at: Time,
@@ -126,6 +128,7 @@ impl Run {
             stored: StoredFiles::default(),
             format_count: 0,
             effects: Effects::default(),
+            roles: Roles::default(),
             requests: AdminRequests::default(),
             last_fault_at: Time::ZERO,
             output_log: OutputLog::default(),
@@ -191,6 +194,7 @@ impl Run {
             Action::Network(network) => self.perform_network(network),
             Action::Machine(machine) => self.perform_machine(machine),
             Action::Client(client) => self.perform_client(client)?,
+            Action::Let(name, node) => self.give_name(name.value, node.value),
         }
         Ok(())
     }
@@ -409,6 +413,7 @@ impl Run {
         self.world.fingerprint(into);
         self.observer.fingerprint(into);
         into.add(&(&self.requests.open, &self.machineless_brokers));
+        into.add(&self.roles.names);
         self.availability.fingerprint(into);
     }
 

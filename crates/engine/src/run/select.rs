@@ -95,6 +95,7 @@ impl Run {
                     && self.has_role(id, ProcessRole::Controller)
             }
             NodeSelector::Zone(name) => self.spec.zones.get(&id) == Some(&name),
+            NodeSelector::Named(name) => self.roles.names.get(&name) == Some(&id),
             NodeSelector::Follower => self.follower() == Some(id),
             NodeSelector::Brokers => self.has_role(id, ProcessRole::Broker),
             NodeSelector::Controllers => self.has_role(id, ProcessRole::Controller),

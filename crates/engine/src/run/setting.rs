@@ -51,9 +51,9 @@ pub struct ClusterSpec {
     pub(super) environment: Option<EnvironmentKind>,
     /// `None` for that of the environment.
     pub(super) start_time: Option<(Time, Time)>,
-    pub(super) zones: BTreeMap<NodeId, ZoneName>,
+    pub(crate) zones: BTreeMap<NodeId, ZoneName>,
     /// A later one replaces an earlier one.
-    pub(super) latencies: Vec<(Option<[ZoneName; 2]>, Time)>,
+    pub(crate) latencies: Vec<(Option<[ZoneName; 2]>, Time)>,
     /// Whether the run knows every fault and request, so that it can check the strict properties. See [`Run::new`](super::Run::new).
     pub(super) is_strict: bool,
     pub(super) is_pedantic: bool,
@@ -204,7 +204,9 @@ impl ClusterSpec {
             Declaration::FormatSeed(seed) => self.format_seed = Some(*seed),
             Declaration::Seed(seed) => self.seed = *seed,
             Declaration::Controllers(nodes) => self.controllers = ids(nodes),
-            Declaration::Observers(nodes) => self.observers = ids(nodes),
+            Declaration::Observers(nodes) => {
+                self.observers.extend(nodes.iter().map(|node| node.value));
+            }
             Declaration::Brokers(nodes) => self.brokers = ids(nodes),
             Declaration::Release(release) => {
                 self.bind(*release);
@@ -219,7 +221,7 @@ impl ClusterSpec {
             Declaration::Without(bug) => bugs.push((BugChange::Without, bug.value.clone())),
             Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {
                 self.properties.push(SetProperty {
-                    node: node.as_ref().map(|node| node.value),
+                    node: node.as_ref().and_then(|node| node.value.id()),
                     key: key.value.clone(),
                     value: match declaration {
                         Declaration::Set { value, .. } => Some(value.clone()),

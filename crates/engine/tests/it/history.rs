@@ -3,9 +3,9 @@
 
 use engine::playback::{History, no_files};
 use records::NodeId;
+use scenario::Condition;
 use scenario::condition::Fact;
 use scenario::parse;
-use scenario::{Condition, Spanned};
 
 /// A scenario with every kind of command that advances time or waits for a condition.
 const SCENARIO: &str = "\
@@ -76,7 +76,7 @@ fn the_journal_ends_at_the_selected_state() {
 #[test]
 fn next_where_finds_the_first_state_that_satisfies_a_condition() {
     let history = history(SCENARIO);
-    let leads = |epoch| Condition::from(Fact::Leads(Spanned::unspanned(NodeId(1)), epoch));
+    let leads = |epoch| Condition::from(Fact::Leads(NodeId(1).into(), epoch));
     let first_stop = history.next_where(&leads(1), 0).unwrap();
     assert!(!history.state(first_stop - 1).holds(&leads(1)));
     assert!(history.state(first_stop).holds(&leads(1)));

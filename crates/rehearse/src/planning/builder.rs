@@ -44,6 +44,7 @@ pub fn plans(
     builder.each(head, StepBuilder::set_up)?;
     builder.each(steps, StepBuilder::push)?;
     builder.finish_configs()?;
+    super::start_time::check(&builder.plan.steps, lines)?;
     let StepBuilder {
         plan, controllers, ..
     } = builder;

@@ -59,7 +59,10 @@ impl StepBuilder<'_> {
             return Err(PlanErrorKind::FixedProperty(key.clone()));
         }
         let ids = match node {
-            Some(id) => vec![self.check_node_exists(id.value)?],
+            Some(node) => {
+                let id = node.value.id().ok_or(PlanErrorKind::UnknownNodes)?;
+                vec![self.check_node_exists(id)?]
+            }
             None => self.nodes.clone(),
         };
         self.check(&Command::Declaration(declaration.clone()))?;

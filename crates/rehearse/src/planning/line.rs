@@ -47,9 +47,15 @@ pub struct PathStep {
 }
 
 impl PathStep {
-    /// Parses one line of a scenario. It fails for a command that makes no sense in a path.
-    pub fn parse(text: &str) -> Result<Self, Problem> {
-        let scenario = scenario::parse(text)?;
+    /// Parses the line of a scenario that follows the `earlier` ones. It fails for a command that makes no sense in a path.
+    pub fn parse(text: &str, earlier: &[PathLine]) -> Result<Self, Problem> {
+        let names = earlier
+            .iter()
+            .filter_map(|line| match &line.step()?.command {
+                Command::Action(Action::Let(name, _)) => Some(name.value),
+                _ => None,
+            });
+        let scenario = scenario::parse_with_names(text, &names.collect::<Vec<_>>())?;
         let mut statements = scenario.statements();
         let (Some(statement), None) = (statements.next(), statements.next()) else {
             return Err(Problem::new(0..text.len(), "a step is one command"));

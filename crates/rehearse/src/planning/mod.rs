@@ -14,6 +14,7 @@ mod refusal;
 mod requests;
 mod rolls;
 mod setup;
+mod start_time;
 
 pub use assignment::{Assignment, Assignments, initial_releases};
 pub use builder::{MAX_PERMUTED_NODES, MAX_WAIT, NextConfigs, plans};

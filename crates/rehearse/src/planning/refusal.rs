@@ -37,7 +37,8 @@ pub(super) fn advice(command: &Command, outcome: ExpectedOutcome) -> Option<&'st
         Command::Assertion(Assertion::Violation(_)) => {
             Some("name its known bug in an `accept` line")
         }
-        Command::Action(Action::Network(_) | Action::Machine(_)) | Command::Assertion(_) => None,
+        Command::Action(Action::Network(_) | Action::Machine(_) | Action::Let(..))
+        | Command::Assertion(_) => None,
     }
 }
 

@@ -3,7 +3,7 @@ use protocol::delivery::Wire;
 use records::NodeId;
 use releases::Release;
 
-use super::ZoneName;
+use super::{NodeSelector, ZoneName};
 use crate::Spanned;
 
 /// A command that configures the simulated cluster or the run.
@@ -30,14 +30,14 @@ pub enum Declaration {
     /// `set [NODE] KEY VALUE`: sets a line of server.properties.
     Set {
         /// The node; `None` for all nodes.
-        node: Option<Spanned<NodeId>>,
+        node: Option<Spanned<NodeSelector>>,
         key: Spanned<String>,
         value: String,
     },
     /// `unset [NODE] KEY`: removes the line from server.properties.
     Unset {
         /// The node; `None` for all nodes.
-        node: Option<Spanned<NodeId>>,
+        node: Option<Spanned<NodeSelector>>,
         key: Spanned<String>,
     },
     /// `clock 2026-12-17T08:00:00Z`: the initial time of every node's clock, in ms since 1970.

@@ -12,7 +12,7 @@ pub enum DiskAction {
     Format(Format),
     /// `load 1 from PATH [into DIRECTORY]`: loads a real directory, or a tar archive of one.
     Load {
-        node: Spanned<NodeId>,
+        node: Spanned<NodeSelector>,
         /// The path as written, relative to the scenario file.
         path: Spanned<String>,
         /// The target directory; the rest of the disk is kept. `None` wipes the disk and loads into the metadata log directory.
@@ -44,10 +44,10 @@ pub enum DiskAction {
     /// `wipe 2`: replaces the disk by an empty one.
     Wipe(Nodes),
     /// `swap 1 2`: exchanges the disks of two nodes.
-    Swap(Spanned<NodeId>, Spanned<NodeId>),
+    Swap(Spanned<NodeSelector>, Spanned<NodeSelector>),
     /// `back-up 2 as old`: saves the whole disk for `restore`. If the node is running, only synced data is saved.
     BackUp {
-        node: Spanned<NodeId>,
+        node: Spanned<NodeSelector>,
         name: Spanned<String>,
         /// `synced-only`: that also holds for a node that was killed, or has exited with an error.
         is_synced_only: bool,
@@ -55,12 +55,12 @@ pub enum DiskAction {
     /// `restore old to 2`: replaces the node's disk with the backup.
     Restore {
         name: Spanned<String>,
-        node: Spanned<NodeId>,
+        node: Spanned<NodeSelector>,
     },
     /// `clone 1 to 2`: copies the disk of the first node to the second.
     Clone {
-        from: Spanned<NodeId>,
-        to: Spanned<NodeId>,
+        from: Spanned<NodeSelector>,
+        to: Spanned<NodeSelector>,
     },
 }
 

@@ -23,10 +23,12 @@ pub use disk::FileRef;
 pub use disk::{DiskAction, Format, FormatVoters, ReformatPolicy, TruncateTo, VoterListFlaw};
 pub use machine::{ClockChange, MachineAction};
 pub use network::{LinkEnds, MessageKind, MessageRange, NetworkAction};
-pub use nodes::{NodeSelector, Nodes};
+pub use nodes::{NodeName, NodeSelector, Nodes};
 pub use process::{DiskPoint, PausedThread, PowerLoss, ProcessAction};
 pub use protocol::delivery::MessageFault;
 pub use zone::ZoneName;
+
+use crate::Spanned;
 
 /// An action that changes the world at one moment.
 #[derive(Clone, Debug, PartialEq, Eq, strum::Display)]
@@ -44,6 +46,26 @@ pub enum Action {
     /// A request from an admin client or a simulated broker.
     #[strum(transparent)]
     Client(ClientAction),
+    /// `let victim = follower`: gives a name to the node that has this role now.
+    #[strum(to_string = "let {0} = {1}")]
+    Let(Spanned<NodeName>, Spanned<NodeSelector>),
+}
+
+impl Action {
+    /// Whether it ends a fault of a running process, of the network or of a machine.
+    pub fn ends_fault(&self) -> bool {
+        use NetworkAction::{Heal, HealLink, HealOneWay, Resolve};
+        match self {
+            Action::Network(Resolve { name, to, .. }) => to.as_ref() == Some(name),
+            Action::Network(Heal | HealLink(..) | HealOneWay(_))
+            | Action::Process(ProcessAction::Resume(_) | ProcessAction::Disarm(_))
+            | Action::Machine(
+                MachineAction::Clock(_, ClockChange::Steady)
+                | MachineAction::Disk(_, ::disk::DiskState::Healthy),
+            ) => true,
+            _ => false,
+        }
+    }
 }
 
 macro_rules! impl_from {

@@ -1,14 +1,10 @@
 //! Checks the commands that edit the disks of nodes.
 
 use super::{CheckResult, Checker, reject};
-use crate::action::{DiskAction, FileRef};
+use crate::action::DiskAction;
 use crate::{Problem, Span, Spanned};
 
 impl Checker {
-    pub(super) fn check_file(&self, file: &Spanned<FileRef>) -> CheckResult {
-        self.check_node(&Spanned::new(file.value.node, file.span.clone()))
-    }
-
     pub(super) fn check_disk(&mut self, disk: &DiskAction, span: &Span) -> CheckResult {
         match disk {
             DiskAction::Format(format)
@@ -25,32 +21,19 @@ impl Checker {
                 let hint = "check its quotes, and write it like `scram alice` or `scram SCRAM-SHA-512=[name=alice,…]`";
                 reject(span, message, hint)
             }
-            DiskAction::Format(format) => self.check_nodes(&format.nodes),
-            DiskAction::Load { node, .. } => self.check_node_id(node),
-            DiskAction::Copy { file, name } => {
+            DiskAction::Copy { name, .. } => {
                 self.saved_file_names.push(name.value.clone());
-                self.check_file(file)
+                Ok(())
             }
-            DiskAction::Put { name, file } => {
-                check_saved(name, &self.saved_file_names, "copy 1:FILE")?;
-                self.check_file(file)
+            DiskAction::Put { name, .. } => {
+                check_saved(name, &self.saved_file_names, "copy 1:FILE")
             }
-            DiskAction::BackUp { node, name, .. } => {
+            DiskAction::BackUp { name, .. } => {
                 self.backup_names.push(name.value.clone());
-                self.check_node_id(node)
+                Ok(())
             }
-            DiskAction::Restore { name, node } => {
-                check_saved(name, &self.backup_names, "back-up 1")?;
-                self.check_node_id(node)
-            }
-            DiskAction::Remove(file)
-            | DiskAction::Truncate { file, .. }
-            | DiskAction::Corrupt { file, .. } => self.check_file(file),
-            DiskAction::Wipe(nodes) => self.check_nodes(nodes),
-            DiskAction::Swap(a, b) | DiskAction::Clone { from: a, to: b } => {
-                self.check_node_id(a)?;
-                self.check_node_id(b)
-            }
+            DiskAction::Restore { name, .. } => check_saved(name, &self.backup_names, "back-up 1"),
+            _ => Ok(()),
         }
     }
 }

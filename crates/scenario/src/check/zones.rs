@@ -39,8 +39,8 @@ impl Checker {
         reject(span, message, &hint)
     }
 
-    pub(super) fn check_latency(
-        &self,
+    pub(super) fn declare_latency(
+        &mut self,
         zones: Option<&[Spanned<ZoneName>; 2]>,
         time: Time,
         span: &Span,
@@ -56,6 +56,28 @@ impl Checker {
             let hint = format!("the longest time is {}", duration::print(MAX_TIME));
             return reject(span, "this is too long for every message", &hint);
         }
+        let zones = zones.map(|[a, b]| [a.value.min(b.value), a.value.max(b.value)]);
+        if self.latencies.iter().any(|(earlier, _)| *earlier == zones) {
+            let hint = "keep one of them; a latency applies in both directions, and `delay A to B by TIME` in one";
+            return reject(span, "an earlier line already sets this latency", hint);
+        }
+        if zones.is_none() && !self.latencies.is_empty() {
+            let message = "this replaces the latencies of the earlier lines";
+            return reject(span, message, "move it above those that name zones");
+        }
+        self.latencies.push((zones, span.clone()));
         Ok(())
+    }
+
+    /// Refuses a latency between any two zones if each pair has its own.
+    pub(super) fn check_general_latency(&self) -> CheckResult {
+        let pairs = self.zones.len() * self.zones.len().saturating_sub(1) / 2;
+        match self.latencies.first() {
+            Some((None, span)) if self.latencies.len() > pairs => {
+                let message = "later lines replace this latency for every two zones";
+                reject(span, message, "remove this line")
+            }
+            _ => Ok(()),
+        }
     }
 }

@@ -3,7 +3,9 @@
 use determinism::Time;
 use releases::Release;
 
-use crate::action::{Action, Declaration, DiskAction, EnvironmentKind, NetworkAction};
+use crate::action::{
+    Action, Declaration, DiskAction, EnvironmentKind, NetworkAction, ProcessAction,
+};
 use crate::condition::{Fact, Quantifier};
 use crate::quantifier::{is_ambiguous, with_quantifier};
 use crate::verbs::assertion::Assertion;
@@ -42,7 +44,8 @@ pub(super) fn convert(scenario: &mut Scenario, version: u32) {
         |line: &Declaration| matches!(line, Declaration::Environment(EnvironmentKind::Lan { .. }));
     if version < 4 && !has_environment {
         defaults.push(Declaration::Environment(EnvironmentKind::Ideal));
-    } else if version < 5 && (!has_environment || declarations().any(is_lan)) {
+    } else if version < 5 && may_start(scenario) && (!has_environment || declarations().any(is_lan))
+    {
         defaults.push(Declaration::StartTime(Time::ZERO, Time::ZERO));
     }
     if version < 2 && formats_with_default_tool(scenario) {
@@ -57,6 +60,20 @@ pub(super) fn version_of(statement: &Statement) -> Option<u32> {
         Command::Declaration(Declaration::Version(version)) => Some(version),
         _ => None,
     }
+}
+
+/// Whether a process can start, in the file or in a session whose header it is. Otherwise `start-time` would have no effect.
+fn may_start(scenario: &Scenario) -> bool {
+    let starts = |command: &Command| {
+        matches!(
+            command.action(),
+            Some(Action::Process(ProcessAction::Start(..)))
+        ) || matches!(command, Command::Timing(Timing::Upgrade(..)))
+    };
+    scenario.all_commands().any(starts)
+        || scenario
+            .all_commands()
+            .all(|command| command.as_declaration().is_some())
 }
 
 fn formats_with_default_tool(scenario: &Scenario) -> bool {

@@ -10,7 +10,10 @@ mod transcript;
 
 use commands::version_of;
 pub use tokens::{current_keyword, with_quoted_names};
-pub(crate) use tokens::{in_current_words, parse_as_written, parse_command_as_written};
+pub(crate) use tokens::{
+    in_current_words, is_plain_dollar, parse_as_written, parse_command_as_written,
+    parse_part_as_written,
+};
 pub use transcript::{comparable_line, comparable_output};
 
 use crate::action::{Declaration, EnvironmentKind};

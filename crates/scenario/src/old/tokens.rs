@@ -1,6 +1,7 @@
 //! The words of earlier versions. Up to version 5, some keywords had a second name. Up to version 4, a quote at the end of a word was a
 //! part of it, as it is today in double quotes.
 
+use crate::action::NodeName;
 use crate::lines::{ParseTokens, ParsedLine, check_version, parse_lines, parse_one};
 use crate::token::{Token, TokenKind, quoted, stray_quote, tokenize};
 use crate::{Command, Problem, Scenario};
@@ -20,10 +21,15 @@ const RETIRED: [(&str, &str); 9] = [
 
 /// Parses a scenario of any version without converting its commands. A file without a version can be of the earliest one.
 pub(crate) fn parse_as_written(text: &str) -> Result<Scenario, Problem> {
+    parse_part_as_written(text, &[])
+}
+
+/// Like [`parse_as_written`], for lines below others that have given these names to nodes.
+pub(crate) fn parse_part_as_written(text: &str, names: &[NodeName]) -> Result<Scenario, Problem> {
     match check_version(text)? {
-        Some(6..) => parse_lines(text, suggest_current_keyword),
-        Some(5) => parse_lines(text, rename_keywords),
-        _ => parse_lines(text, |tokens, parse| {
+        Some(6..) => parse_lines(text, names, suggest_current_keyword),
+        Some(5) => parse_lines(text, names, rename_keywords),
+        _ => parse_lines(text, names, |tokens, parse| {
             for token in tokens.iter_mut().filter(|token| token.has_stray_quote()) {
                 token.kind = TokenKind::Text(token.kind.as_written().to_owned());
             }
@@ -33,8 +39,8 @@ pub(crate) fn parse_as_written(text: &str) -> Result<Scenario, Problem> {
 }
 
 /// Parses a command that comes without a file, and so without a version.
-pub(crate) fn parse_command_as_written(text: &str) -> Result<Command, Problem> {
-    parse_one(text, rename_keywords)
+pub(crate) fn parse_command_as_written(text: &str, names: &[NodeName]) -> Result<Command, Problem> {
+    parse_one(text, names, rename_keywords)
 }
 
 /// Today's keyword for a retired one; `None` for any other word.
@@ -82,6 +88,36 @@ fn suggest_current_keyword(
     })
 }
 
+/// Whether a word that an earlier version has read and printed as it is goes in double quotes today.
+pub(super) fn needs_quotes(word: &str) -> bool {
+    stray_quote(word).is_some() || word.contains('$')
+}
+
+/// Whether the `$name` in a word of a file without parameters is plain text. Parameters came with version 5, which read every such
+/// word as text. That is surely meant only in a secret, or within a value such as the Java class `a.Outer$Inner`.
+pub(crate) fn is_plain_dollar(
+    version: Option<u32>,
+    line: &str,
+    word: &str,
+    is_secret: bool,
+) -> bool {
+    let is_setting = matches!(
+        line.split_whitespace().find(|word| *word != "try"),
+        Some("set")
+    );
+    let is_within = |(at, _): (usize, &str)| {
+        word[..at].ends_with(char::is_alphanumeric) && !word[at..].starts_with("${")
+    };
+    match version {
+        Some(6..) => false,
+        Some(..=4) => true,
+        _ => {
+            is_secret
+                || (is_setting || word.contains('.')) && word.match_indices('$').all(is_within)
+        }
+    }
+}
+
 /// The `text` of a command in today's words; `None` if it needs no change. `command` is what it was parsed as.
 pub(crate) fn in_current_words(text: &str, command: &Command) -> Option<String> {
     let tokens = tokenize(text, 0).ok()?.tokens;
@@ -97,7 +133,7 @@ pub(crate) fn in_current_words(text: &str, command: &Command) -> Option<String> 
             word => current_keyword(word),
         };
         // The words are replaced in place, so that the parameters stay.
-        if stray_quote(word).is_some() && printed.contains(&quoted(word)) {
+        if needs_quotes(word) && printed.contains(&quoted(word)) {
             new.replace_range(token.span.clone(), &quoted(word));
         } else if let Some(keyword) = keyword {
             match count(&printed, word) {

@@ -2,9 +2,9 @@
 //!
 //! Both pass through the same filter, so a transcript that `--bless` has renewed below an old `version` line matches too.
 
+use super::tokens::needs_quotes;
 use super::{current_keyword, earlier_version};
 use crate::Scenario;
-use crate::token::stray_quote;
 
 const VIOLATION: &str = "VIOLATION of ";
 
@@ -81,8 +81,8 @@ pub fn comparable_line(version: u32, line: &str) -> Option<String> {
     if version < 5 {
         event = (RENAMED_UP_TO_4.iter()).fold(event, |text, (old, new)| text.replace(old, new));
     }
-    // A name that ends in a quote was printed without double quotes.
-    for name in line.split('"').filter(|part| stray_quote(part).is_some()) {
+    // A name that ends in a quote or has a `$` was printed without double quotes.
+    for name in line.split('"').filter(|part| needs_quotes(part)) {
         event = event.replace(&format!("\"{name}\""), name);
     }
     if version < 4 {

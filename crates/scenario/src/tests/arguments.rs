@@ -18,6 +18,10 @@ pub(super) fn id() -> Gen<Spanned<NodeId>> {
         .boxed()
 }
 
+pub(super) fn fixed_node() -> Gen<Spanned<NodeSelector>> {
+    id().prop_map(|id| id.value.into()).boxed()
+}
+
 pub(super) fn node() -> Gen<Spanned<NodeSelector>> {
     let role = select(vec![
         NodeSelector::Leader,

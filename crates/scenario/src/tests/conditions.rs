@@ -7,7 +7,9 @@ use proptest::sample::select;
 use raft_log::SourceKind;
 use strum::VariantArray;
 
-use super::arguments::{Gen, any_text, feature, file, id, metadata_version, node, nodes, one_of};
+use super::arguments::{
+    Gen, any_text, feature, file, fixed_node, id, metadata_version, node, nodes, one_of,
+};
 use crate::condition::{
     Clause, Condition, Count, Entity, Fact, OnNode, PartitionState, Polarity, Quantifier,
 };
@@ -83,7 +85,7 @@ pub(super) fn condition() -> Gen<Condition> {
         nodes().prop_map(Fact::SameImage),
     ];
     let more_facts = prop_oneof![
-        (id(), any::<i32>()).prop_map(|(id, epoch)| Fact::Leads(id, epoch)),
+        (fixed_node(), any::<i32>()).prop_map(|(id, epoch)| Fact::Leads(id, epoch)),
         Just(Fact::Ready),
         (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::MovedOn(nodes, offset)),
         Just(Fact::Converged),
@@ -95,7 +97,7 @@ pub(super) fn condition() -> Gen<Condition> {
         nodes().prop_map(Fact::CaughtUp),
         id().prop_map(Fact::Voter),
         id().prop_map(Fact::NonVoter),
-        (id(), any::<u16>()).prop_map(|(id, port)| Fact::VoterAt(id, port)),
+        (fixed_node(), any::<u16>()).prop_map(|(id, port)| Fact::VoterAt(id, port)),
         nodes().prop_map(Fact::Down),
         one_of(names::error_codes()).prop_map(Fact::Response),
         on().prop_map(Fact::OpenTransaction),

@@ -18,7 +18,11 @@ fn each_version_gets_the_lines_that_keep_its_run() {
         "format all;roll 1 2;back-up 1 as a;resolve leader to nothing;admin describe-features 1";
     let of = |version: u32| converted(&format!("version {version};{HEADER};{BODY}"));
     assert_eq!(of(5), format!("version 6;{HEADER};{BODY}"));
-    assert_eq!(of(4), format!("version 6;start-time 0s;{HEADER};{BODY}"));
+    assert_eq!(of(4), of(5));
+    assert_eq!(
+        converted("version 4;controllers 1;start 1"),
+        "version 6;start-time 0s;controllers 1;start 1"
+    );
     assert_eq!(
         of(3),
         "version 6;environment ideal;controllers 1 2 3;brokers 3;set node.id 1;format all;roll 1 2 leader-last;back-up 1 as a;\
@@ -42,7 +46,7 @@ fn conditions_get_their_quantifiers_and_standard_names_and_comments_stay() {
         converted(
             "# a;version 2;environment lan;controllers 1 2;repeat 2;  when quiet and no down 1,2 create-topic quiet # quiet;end;never  down   1"
         ),
-        "# a;version 6;start-time 0s;environment lan;controllers 1 2;repeat 2;  when quiescent and no down all of 1 2 create-topic quiet # quiet;end;never  down   1"
+        "# a;version 6;environment lan;controllers 1 2;repeat 2;  when quiescent and no down all of 1 2 create-topic quiet # quiet;end;never  down   1"
     );
 }
 

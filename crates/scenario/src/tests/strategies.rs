@@ -11,7 +11,8 @@ use protocol::delivery::Wire;
 use strum::VariantArray;
 
 use super::arguments::{
-    Gen, any_text, feature, file, id, metadata_version, node, nodes, release, time, word,
+    Gen, any_text, feature, file, fixed_node, id, metadata_version, node, nodes, release, time,
+    word,
 };
 use super::conditions::condition;
 use crate::action::{
@@ -51,9 +52,9 @@ fn declaration() -> Gen<Declaration> {
         vec(id(), 1..4).prop_map(Declaration::Brokers),
         release().prop_map(Declaration::Release),
         select(vec![QuorumKind::Static, QuorumKind::Dynamic]).prop_map(Declaration::Quorum),
-        (option::of(id()), spanned(word()), any_text())
+        (option::of(fixed_node()), spanned(word()), any_text())
             .prop_map(|(node, key, value)| Declaration::Set { node, key, value }),
-        (option::of(id()), spanned(word()))
+        (option::of(fixed_node()), spanned(word()))
             .prop_map(|(node, key)| Declaration::Unset { node, key }),
         (0..4_102_444_800_000_i64).prop_map(Declaration::Clock),
         spanned(word()).prop_map(Declaration::With), // enables a known bug
@@ -100,25 +101,24 @@ fn disk() -> Gen<DiskAction> {
     ];
     prop_oneof![
         format().prop_map(DiskAction::Format),
-        (id(), name(), option::of(any_text())).prop_map(|(node, path, into)| DiskAction::Load {
-            node,
-            path,
-            into
-        }),
+        (fixed_node(), name(), option::of(any_text()))
+            .prop_map(|(node, path, into)| DiskAction::Load { node, path, into }),
         (file(), name()).prop_map(|(file, name)| DiskAction::Copy { file, name }),
         (file(), name()).prop_map(|(file, name)| DiskAction::Put { file, name }),
         file().prop_map(DiskAction::Remove),
         (file(), keep).prop_map(|(file, keep)| DiskAction::Truncate { file, keep }),
         (file(), any::<u64>()).prop_map(|(file, byte)| DiskAction::Corrupt { file, byte }),
         nodes().prop_map(DiskAction::Wipe),
-        (id(), id()).prop_map(|(a, b)| DiskAction::Swap(a, b)),
-        (id(), id()).prop_map(|(from, to)| DiskAction::Clone { from, to }),
-        (id(), name(), any::<bool>()).prop_map(|(node, name, is_synced_only)| DiskAction::BackUp {
-            node,
-            name,
-            is_synced_only
+        (fixed_node(), fixed_node()).prop_map(|(a, b)| DiskAction::Swap(a, b)),
+        (fixed_node(), fixed_node()).prop_map(|(from, to)| DiskAction::Clone { from, to }),
+        (fixed_node(), name(), any::<bool>()).prop_map(|(node, name, is_synced_only)| {
+            DiskAction::BackUp {
+                node,
+                name,
+                is_synced_only,
+            }
         }),
-        (id(), name()).prop_map(|(node, name)| DiskAction::Restore { node, name }),
+        (fixed_node(), name()).prop_map(|(node, name)| DiskAction::Restore { node, name }),
     ]
     .boxed()
 }

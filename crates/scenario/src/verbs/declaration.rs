@@ -9,11 +9,11 @@ use winnow::prelude::*;
 use super::environment;
 use crate::action::{Declaration, QuorumKind};
 use crate::grammar::{
-    Input, ParseResult, after, from_table, keyword, node_number, number, one_of, refuse, release,
-    text, verbatim, word_of_kind,
+    Input, ParseResult, after, from_table, keyword, number, one_of, refuse, release, text,
+    verbatim, word_of_kind,
 };
 use crate::names::canonical_case;
-use crate::nodes::node_numbers;
+use crate::nodes::{fixed_node, node_numbers};
 use crate::token::{quoted, word_or_quoted};
 use crate::{Spanned, duration, moment};
 
@@ -62,7 +62,7 @@ fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
         after(
             "set",
             seq!(Declaration::Set {
-                node: opt(node_number),
+                node: opt(fixed_node),
                 key: property_name,
                 value: verbatim("a value")
             }),
@@ -70,7 +70,7 @@ fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
         after(
             "unset",
             seq!(Declaration::Unset {
-                node: opt(node_number),
+                node: opt(fixed_node),
                 key: text("a property name")
             }),
         ),

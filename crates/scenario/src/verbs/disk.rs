@@ -13,12 +13,12 @@ use crate::action::{
 use crate::condition_syntax::metadata_version;
 use crate::file_ref::file_ref;
 use crate::grammar::{
-    Input, ParseResult, after, after_either, formatted_feature_level, keyword, node_number, number,
-    release, spanned, text,
+    Input, ParseResult, after, after_either, formatted_feature_level, keyword, number, release,
+    spanned, text,
 };
 use crate::grammar::{flag, refuse, variant};
 use crate::metadata_syntax::word;
-use crate::nodes::nodes;
+use crate::nodes::{fixed_node, nodes};
 use crate::token::{optional, word_or_quoted};
 
 pub(crate) fn disk(input: &mut Input<'_>) -> ParseResult<DiskAction> {
@@ -27,17 +27,17 @@ pub(crate) fn disk(input: &mut Input<'_>) -> ParseResult<DiskAction> {
         after(
             "load",
             seq!(DiskAction::Load {
-                node: node_number,
+                node: fixed_node,
                 path: after("from", text("a path")),
                 into: opt(after("into", word("a directory")))
             }),
         ),
         after("wipe", nodes).map(DiskAction::Wipe),
-        after("swap", seq!(DiskAction::Swap(node_number, node_number))),
+        after("swap", seq!(DiskAction::Swap(fixed_node, fixed_node))),
         after(
             "back-up",
             seq!(DiskAction::BackUp {
-                node: node_number,
+                node: fixed_node,
                 name: after("as", text("a name")),
                 is_synced_only: flag("synced-only")
             }),
@@ -46,14 +46,14 @@ pub(crate) fn disk(input: &mut Input<'_>) -> ParseResult<DiskAction> {
             "restore",
             seq!(DiskAction::Restore {
                 name: text("a name"),
-                node: after("to", node_number)
+                node: after("to", fixed_node)
             }),
         ),
         after(
             "clone",
             seq!(DiskAction::Clone {
-                from: node_number,
-                to: after("to", node_number)
+                from: fixed_node,
+                to: after("to", fixed_node)
             }),
         ),
         files,

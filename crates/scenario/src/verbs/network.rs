@@ -87,12 +87,18 @@ fn loss(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
 }
 
 /// Reads a percentage with up to four decimals.
-fn parts_per_million(word: &str) -> Option<u32> {
+pub(crate) fn parts_per_million(word: &str) -> Option<u32> {
     let number = word.strip_suffix('%')?;
     let (whole, fraction) = number.split_once('.').unwrap_or((number, "0"));
     let is_number = is_digits(whole) && is_digits(fraction) && fraction.len() <= 4;
     let parts = format!("{whole}{fraction:0<4}").parse().ok();
     parts.filter(|parts| is_number && *parts < 1_000_000)
+}
+
+pub(crate) fn percentage(parts_per_million: u64) -> String {
+    let (whole, fraction) = (parts_per_million / 10_000, parts_per_million % 10_000);
+    let number = format!("{whole}.{fraction:04}");
+    format!("{}%", number.trim_end_matches('0').trim_end_matches('.'))
 }
 
 fn bytes_per_second(input: &mut Input<'_>) -> ParseResult<u64> {
@@ -157,10 +163,7 @@ impl fmt::Display for NetworkAction {
                 link,
                 is_one_way,
             } => {
-                let (whole, fraction) = (parts_per_million / 10_000, parts_per_million % 10_000);
-                let rate = format!("{whole}.{fraction:04}");
-                let rate = rate.trim_end_matches('0').trim_end_matches('.');
-                write!(f, "loss {rate}%")?;
+                write!(f, "loss {}", percentage(u64::from(*parts_per_million)))?;
                 match link {
                     Some(link) if *is_one_way => write!(f, " {link}"),
                     Some(LinkEnds { from, to }) => write!(f, " {from} {to}"),

@@ -41,6 +41,7 @@ fn is_change(line: &ScenarioLine) -> bool {
         Command::Timing(
             Timing::RunFor(_) | Timing::RunUntil(..) | Timing::RunWhile(..) | Timing::MarkLeader,
         )
+        | Command::Action(Action::Let(..))
         | Command::Declaration(_)
         | Command::Inspection(_)
         | Command::Assertion(_) => false,

@@ -158,7 +158,7 @@ fn unroll(
 
 /// Whether a command can mean something else while these nodes are down. `crash leader` does not, so it can add to a fault.
 fn may_need(command: &Command, run: &Run, killed: &[NodeId]) -> bool {
-    use NodeSelector::{Active, Leader, Number};
+    use NodeSelector::{Active, Leader, Named, Number};
     use ProcessAction::{Crash, LoseUnsynced, Pause, PauseThread, Stop};
     match command {
         Command::Action(Action::Network(_) | Action::Client(_)) => false,
@@ -169,7 +169,7 @@ fn may_need(command: &Command, run: &Run, killed: &[NodeId]) -> bool {
             | PauseThread(nodes, ..)
             | LoseUnsynced(nodes, _),
         )) => nodes.0.iter().any(|node| {
-            !matches!(node.value, Leader | Active | Number(_))
+            !matches!(node.value, Leader | Active | Number(_) | Named(_))
                 || killed
                     .iter()
                     .any(|id| run.selector_matches(node.value, *id))

@@ -115,7 +115,7 @@ fn move_a_voter(cluster: &mut Cluster) -> Option<NodeId> {
 }
 
 fn has_new_address(id: NodeId) -> Fact {
-    Fact::VoterAt(Spanned::unspanned(id), NEW_PORT)
+    Fact::VoterAt(id.into(), NEW_PORT)
 }
 
 /// Waits at most `timeout` until the voter set contains the new address of `id`. Returns the time left, or `None` if it runs out.

@@ -1,7 +1,6 @@
 //! Checks that the leader does not change when isolated followers rejoin (invariant LDR-3).
 
 use determinism::Time;
-use scenario::Spanned;
 use scenario::action::{NetworkAction, Nodes};
 use scenario::condition::Fact;
 
@@ -32,7 +31,7 @@ pub(super) fn check_minority_rejoin(cluster: &mut Cluster) -> Option<()> {
         ..
     } = Quorum::of(&cluster.run)?;
     let epoch = cluster.machine(leader).process()?.epoch();
-    let is_leader = || Fact::Leads(Spanned::unspanned(leader), epoch);
+    let is_leader = || Fact::Leads(leader.into(), epoch);
     if followers.is_empty() {
         // The only voter is its own majority.
         cluster.run_while(is_leader(), STABLE_FOR, STABLE_LEADER);

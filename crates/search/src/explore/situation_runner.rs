@@ -155,7 +155,7 @@ fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
         cluster.run_for(STABLE_FOR);
     } else {
         let violations_before = cluster.violations().len();
-        let is_leader = Fact::Leads(Spanned::unspanned(leader), epoch);
+        let is_leader = Fact::Leads(leader.into(), epoch);
         cluster.run_while(is_leader, STABLE_FOR, STABLE_LEADER);
         if cluster.violations().len() == violations_before {
             let has_grown = Fact::Committed(next_offset, Some(selector(leader)));

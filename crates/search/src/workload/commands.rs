@@ -63,7 +63,7 @@ pub fn selector(id: NodeId) -> Spanned<NodeSelector> {
 /// Builds a declaration that sets a line of `server.properties` on `node`, or on all nodes if it is `None`.
 pub fn set_config(node: Option<NodeId>, key: &str, value: &str) -> Declaration {
     Declaration::Set {
-        node: node.map(Spanned::unspanned),
+        node: node.map(selector),
         key: key.into(),
         value: value.to_owned(),
     }

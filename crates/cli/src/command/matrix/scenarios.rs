@@ -3,7 +3,7 @@
 use engine::playback::{InputFiles, Options, SetUpRefusal, set_up_refusal};
 use releases::Release;
 use scenario::action::QuorumKind;
-use scenario::parameters::bind;
+use scenario::variants::bind;
 use terminal::{Diagnosis, Style};
 
 use super::disks::{Disk, metadata_versions};

@@ -267,7 +267,7 @@ fn replay_outcomes(
 
 fn load_command(id: NodeId, from: &str, into: &str) -> Command {
     let action = DiskAction::Load {
-        node: Spanned::unspanned(id),
+        node: id.into(),
         path: Spanned::unspanned(from.to_owned()),
         into: Some(into.to_owned()),
     };

@@ -80,10 +80,17 @@ impl Workers for Runner {
     }
 }
 
-/// Finds the rule changes of `releases` and of the plan that affect no run, and returns their ids. If a whole `--with` or `--rule` has
+/// Finds the rule changes of `releases` and of the plan that affect no run, and returns their ids. If a whole `--with`, `--rule` or rule set has
 /// no effect, that is added to `runs`.
 fn find_unused_changes(inputs: &Inputs, runs: &mut Runs, releases: Vec<Release>) -> Vec<String> {
     let overrides = &inputs.plans()[0].bug_overrides;
+    let rule_sets = releases
+        .iter()
+        .filter(|release| !release.changes().is_empty());
+    let mut named = overrides.with.clone();
+    named.extend(rule_sets.map(|release| release.name().to_owned()));
+    named.sort();
+    named.dedup();
     let changes = changed_rules(releases, overrides);
     let mut unused = unused_rules(changes, &overrides.with, |id| {
         inputs.predicts(id) || changes_a_run(inputs, runs, id)
@@ -99,7 +106,7 @@ fn find_unused_changes(inputs: &Inputs, runs: &mut Runs, releases: Vec<Release>)
         let (count, ids) = (changes.len(), revertible_ids(changes, &alone.with));
         ids.len() >= count.max(1) && ids.iter().all(|id| unused.iter().any(|other| other == id))
     };
-    let ineffective = overrides.with.iter().filter(has_no_effect);
+    let ineffective = named.iter().filter(has_no_effect);
     runs.add_unused_changes(&ineffective.map(String::as_str).collect::<Vec<_>>());
     unused.retain(|id| id.parse::<RuleChange>().is_ok());
     unused

@@ -271,7 +271,7 @@ impl Steps {
 
 /// The release is set afterwards, because no text can name the class path of jars.
 fn command(text: &str, release: Option<Release>) -> Result<PathStep, String> {
-    let mut step = PathStep::parse(text).map_err(|problem| problem.to_string())?;
+    let mut step = PathStep::parse(text, &[]).map_err(|problem| problem.to_string())?;
     step.set_release(release);
     Ok(step)
 }

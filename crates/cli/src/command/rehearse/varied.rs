@@ -75,6 +75,7 @@ pub(super) fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, Co
         file: &source.name,
         vary: &args.vary,
         cells,
+        denies_warnings: false,
     };
     let report = (args.report.as_deref()).map(|file| (file, Secrets::Redacted));
     table.give((&args.output, &[]), report, console)

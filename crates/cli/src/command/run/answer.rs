@@ -142,7 +142,10 @@ impl Answer<'_> {
             let all = counted((finished + self.unfinished_count) as u64, "scenario");
             parts.insert(0, format!("interrupted after {finished} of {all}"));
         }
-        parts.extend(outcomes::describe_unused(self.unused_rules));
+        // A rule set without effect is named as a whole.
+        if (reports.iter()).all(|report| report.outcome.judgement.unused_changes.is_empty()) {
+            parts.extend(outcomes::describe_unused(self.unused_rules));
+        }
         let warning_count: usize = reports.iter().map(RunReport::warning_count).sum();
         parts.extend((warning_count > 0).then(|| counted(warning_count as u64, "warning")));
         let mut summary = headline(self.batch, parts.join("; "));
@@ -281,7 +284,10 @@ fn single_headline(report: &RunReport, worst: Option<&Finding>) -> String {
         }
     }));
     let is_clean = parts.is_empty() && report.result() == RunResult::Passed;
-    if report.result() == RunResult::NoVerdict {
+    let unused = &report.outcome.judgement.unused_changes;
+    if !unused.is_empty() {
+        parts.push(format!("{} changed no run", unused.join(" and ")));
+    } else if report.result() == RunResult::NoVerdict {
         parts.push("not every invariant was checked to the end".to_owned());
     }
     parts.extend(remarks(report, parts.is_empty()));

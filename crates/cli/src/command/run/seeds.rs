@@ -10,7 +10,7 @@ use files::loader::Loader;
 use indicatif::ProgressBar;
 use releases::RuleChange;
 use scenario::{Problem, Scenario};
-use search::ScenarioInputs;
+use search::{ChangeEffects, ScenarioInputs};
 use terminal::catch_interrupt;
 
 use super::execution::{find_causes, loader, rerun, run_once, without_tracing};
@@ -127,6 +127,25 @@ pub(super) fn unused_changes(
                         != hash(&scenario, &outcomes::revert_rule(&report.options, id))
                 })
         })
+    })
+}
+
+/// Whether each bug and rule set that the lines name changes the scenario's own run, or that of one of the `seeds`. It is taken to do so
+/// if the scenario has failed, because the verdict then does not depend on it.
+pub(super) fn change_effects(report: &RunReport, seeds: Option<Seeds>) -> ChangeEffects {
+    let own = ScenarioInputs::new(&report.scenario, &report.options, &report.loaded);
+    own.change_effects(|reverted| {
+        let differs = |seed| {
+            let scenario = report.scenario.with_schedule(seed);
+            ScenarioInputs::new(&scenario, &report.options, &report.loaded)
+                .differs_with(reverted, None)
+        };
+        report.has_failed()
+            || own.differs_with(reverted, Some(report.outcome.hash))
+            || seeds
+                .iter()
+                .flat_map(|seeds| seeds.from..seeds.to)
+                .any(differs)
     })
 }
 

@@ -4,12 +4,14 @@ mod cell;
 mod rows;
 mod scenario_cell;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use engine::describe::counted;
-use engine::judge::Batch;
+use engine::judge::{Batch, Conclusion, Doubt, FailureKey, RunKind, RunResult};
 use files::json::Secrets;
 use itertools::Itertools as _;
+use scenario::axis::values_outside;
 use serde_json::{Value, json};
 use terminal::{CommandError, Console, Exit};
 use viewer::summary::{Block, Summary, whole};
@@ -47,6 +49,8 @@ pub(crate) struct Table<'a> {
     pub(crate) file: &'a str,
     pub(crate) vary: &'a VaryArgs,
     pub(crate) cells: Vec<Cell>,
+    /// Whether a combination that cannot be set up fails the table.
+    pub(crate) denies_warnings: bool,
 }
 
 impl Table<'_> {
@@ -67,9 +71,48 @@ impl Table<'_> {
             batch.is_incomplete |= cell.batch.is_incomplete;
         }
         batch.is_incomplete |= self.cells.len() < self.lengths().iter().product();
-        let unused = cells.map(|cell| cell.unused.clone());
-        batch.doubts = unused.reduce(|all, cell| &all & &cell).unwrap_or_default();
+        let run: Vec<_> = cells.map(|cell| &cell.combination).collect();
+        let unrun = values_outside(&self.vary.axes, &run);
+        if !unrun.is_empty() && !batch.is_incomplete {
+            batch.doubts.insert(Doubt::Open(format!(
+                "nothing was checked about {}, because no such combination can be set up. Correct the file, or leave out these values",
+                unrun.join(", ")
+            )));
+        }
+        if self.denies_warnings
+            && run.len() < self.cells.len()
+            && batch.conclusion() == Conclusion::Success
+        {
+            batch.add_many((), RunKind::failed(FailureKey::default()), 0);
+        }
         batch
+    }
+
+    /// Takes the verdict from each combination with a bug or a rule set that has changed no run of the table.
+    fn doubt_unused_changes(&mut self) {
+        let declared = search::unused_changes(self.cells.iter().map(|cell| &cell.effects));
+        let of_options = self.cells.iter().filter(|cell| cell.is_set_up);
+        let of_options = of_options.map(|cell| cell.unused.clone());
+        let of_options = of_options
+            .reduce(|all, cell| &all & &cell)
+            .unwrap_or_default();
+        for cell in self.cells.iter_mut().filter(|cell| cell.is_set_up) {
+            let named = declared
+                .iter()
+                .filter(|name| cell.effects.contains_key(*name));
+            let named = named.map(|name| Doubt::NoEffect((*name).to_owned()));
+            let doubts: BTreeSet<Doubt> = named.chain(of_options.clone()).collect();
+            if let Some(Doubt::NoEffect(name)) = doubts.first().filter(|_| cell.cause.is_empty()) {
+                cell.cause = format!("{name} changed no run");
+            }
+            if !doubts.is_empty() {
+                let kind = RunKind {
+                    doubts,
+                    ..RunResult::NoVerdict.into()
+                };
+                cell.batch.add_many((), kind, 0);
+            }
+        }
     }
 
     /// The waits that get a column: those whose times differ most, or else the last one, unless its time is always the same.
@@ -197,6 +240,9 @@ impl Table<'_> {
             (unset, "cannot be set up"),
             (count - self.cells.len(), "did not run"),
         ]));
+        if self.denies_warnings && unset > 0 && batch.conclusion() == Conclusion::Failure {
+            parts.push("and --deny-warnings allows no such combination".to_owned());
+        }
         let (file, all) = (whole(self.file), counted(count as u64, "combination"));
         let mut summary = headline(batch, format!("{file}: of {all}, {}", parts.join(", ")));
         if unset > 0 {
@@ -272,6 +318,7 @@ impl Table<'_> {
         report: Option<(&Path, Secrets)>,
         console: &mut Console,
     ) -> Result<Exit, CommandError> {
+        self.doubt_unused_changes();
         let (batch, rows) = (self.batch(), self.rows());
         let firsts = rows.iter().map(|row| row.members[0]);
         let runs = firsts.filter_map(|at| Some((at, self.cells[at].run.take()?)));

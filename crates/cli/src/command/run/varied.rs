@@ -25,8 +25,10 @@ pub(super) fn run(
         ("--transcript", args.transcript),
         ("--trace", args.trace.is_on()),
     ])?;
-    let (variants, jobs) = (args.vary.variants(&sources[0])?, args.jobs.start()?);
-    variants.iter().try_for_each(Variant::check_scenario)?;
+    let (variants, jobs) = (
+        args.vary.scenario_variants(&sources[0])?,
+        args.jobs.start()?,
+    );
     let runs_each = 1 + args.seeds.map_or(0, campaign::Seeds::count);
     let template = "{bar:30} {pos}/{len} runs, {eta} left";
     let progress = progress_bar(variants.len() as u64 * runs_each, template);
@@ -67,6 +69,7 @@ pub(super) fn run(
         file: &sources[0].name,
         vary: &args.vary,
         cells,
+        denies_warnings: args.deny_warnings,
     };
     let report = args
         .report
@@ -106,9 +109,14 @@ fn cell(args: &RunArgs, variant: &Variant, mut report: RunReport) -> Cell {
         unused: outcomes::doubts_of(&unused, &report.options)
             .into_iter()
             .collect(),
+        effects: seeds::change_effects(&report, args.seeds),
         repeat_command: report.repeat_command(failed_seed.or(args.schedule)),
         ..variant.cell(batch, "seed")
     };
+    if cell.cause.is_empty() {
+        cell.repeat_command =
+            (cell.repeat_command).replace(&variant.flags(), &variant.flags_with_witness());
+    }
     if args.report.is_some() {
         let example = report
             .seed_runs

@@ -91,6 +91,8 @@ pub(super) struct Results<'a> {
     flags: String,
     /// The ids of the changed rules and injected bugs that affect no run.
     pub(super) unused_rules: Vec<String>,
+    /// Whether each bug and rule set that the lines name affects a run.
+    pub(super) effects: search::ChangeEffects,
     pub(super) findings: Findings,
     pub(super) outcomes: Tally<SweepTrial>,
     /// The first warning that each scenario command produced in any run, keyed by the command's byte offset.
@@ -129,6 +131,7 @@ impl<'a> Results<'a> {
                 + &args.accept.flag()
                 + &crate::jars_args::binding_flags(&args.jars.bound),
             unused_rules: Vec::new(),
+            effects: search::ChangeEffects::new(),
             findings: Findings::default(),
             outcomes: Tally::default(),
             warnings: BTreeMap::new(),

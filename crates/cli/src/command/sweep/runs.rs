@@ -14,11 +14,10 @@ use engine::judge::AddedFaults;
 use engine::playback::Options;
 use files::parsed::parse_with_files;
 use files::problems::LocatedProblem;
-use files::scenarios::ScenarioText;
 use scenario::action::Declaration;
 use scenario::document::statements;
 use search::exhaust::Start;
-use search::{Sweep, SweepPoint};
+use search::{ScenarioInputs, Sweep, SweepPoint};
 use terminal::{Diagnosis, catch_interrupt, with_progress};
 
 /// What all variants of a sweep share.
@@ -65,28 +64,27 @@ pub(super) fn search<T>(
         .collect();
     let mut results = Results::compute(args, variant, &scenario, &sweep, &points, jobs);
     builds.check()?;
-    results.unused_rules = with_progress("repeating some runs", || {
-        catch_interrupt(|| unused_rules(source, &sweep, &points, jobs)).unwrap_or_default()
+    let differs = |reverted: &Options| differs(&sweep, &points, reverted, jobs);
+    let compare = || {
+        let revert = |id| differs(&outcomes::revert_rule(sweep.options(), id));
+        let inputs = ScenarioInputs::new(&scenario, sweep.options(), &loaded);
+        let unused = outcomes::unused_in_scenario(&source.text, sweep.options(), revert);
+        (unused, inputs.change_effects(differs))
+    };
+    (results.unused_rules, results.effects) = with_progress("repeating some runs", || {
+        catch_interrupt(compare).unwrap_or_default()
     });
     results.batch.is_incomplete |= jobs.interrupted();
     Ok(Some(Ok(answer(results))))
 }
 
-fn unused_rules(
-    source: &ScenarioText,
-    sweep: &Sweep<'_>,
-    points: &[&SweepPoint],
-    jobs: &Jobs,
-) -> Vec<String> {
-    outcomes::unused_in_scenario(&source.text, sweep.options(), |id| {
-        let reverted = outcomes::revert_rule(sweep.options(), id);
-        points.is_empty()
-            || points.iter().any(|point| {
-                let hash =
-                    |options| Some(sweep.run_with_options(point, options).1?.hash_with_files);
-                hash(sweep.options()) != hash(&reverted) || jobs.interrupted()
-            })
-    })
+/// Whether a run of the sweep is another one with the `reverted` options.
+fn differs(sweep: &Sweep<'_>, points: &[&SweepPoint], reverted: &Options, jobs: &Jobs) -> bool {
+    points.is_empty()
+        || points.iter().any(|point| {
+            let hash = |options| Some(sweep.run_with_options(point, options).1?.hash_with_files);
+            hash(sweep.options()) != hash(reverted) || jobs.interrupted()
+        })
 }
 
 /// The first run of each group, for the HTML report. `Stuck` groups, where the fault keeps a command from executing, are skipped.

@@ -18,8 +18,7 @@ pub(super) fn run(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     VaryArgs::refuse_in_table(&[("--write", args.write.is_some())])?;
-    let (variants, (options, jobs, _)) = (args.vary.variants(source)?, setting);
-    variants.iter().try_for_each(Variant::check_scenario)?;
+    let (variants, (options, jobs, _)) = (args.vary.scenario_variants(source)?, setting);
     let mut cells = Vec::new();
     for variant in variants.iter().take_while(|_| !jobs.interrupted()) {
         if args.jars.bound.is_empty()
@@ -43,6 +42,7 @@ pub(super) fn run(
         file: &source.name,
         vary: &args.vary,
         cells,
+        denies_warnings: false,
     };
     let report = args
         .report
@@ -59,6 +59,7 @@ fn cell(args: &SweepArgs, variant: &Variant, results: &Results<'_>) -> Result<Ce
         unused: outcomes::doubts_of(&results.unused_rules, results.sweep.options())
             .into_iter()
             .collect(),
+        effects: results.effects.clone(),
         repeat_command: repeat_command.unwrap_or_else(|| variant.run_command()),
         ..variant.cell(results.batch.clone(), "run")
     };

@@ -102,8 +102,8 @@ impl<'a> Reference<'a> {
             Fact::Leader(on) => self.selected_or_any(on, is_leader),
             Fact::Leads(id, epoch) => {
                 let leaders = || self.running().filter(|node| is_leader(node));
-                let leads_epoch =
-                    leaders().any(|node| (node.id(), node.epoch()) == (id.value, *epoch));
+                let leads_epoch = leaders()
+                    .any(|node| (Some(node.id()), node.epoch()) == (id.value.id(), *epoch));
                 Some(leads_epoch && leaders().all(|node| node.epoch() <= *epoch))
             }
             Fact::Ready => Some(self.running().filter(|node| is_active(node)).any(|node| {
@@ -121,9 +121,9 @@ impl<'a> Reference<'a> {
             Fact::Converged => Some(self.is_converged()),
             Fact::Quiescent => Some(self.is_quiescent()),
             Fact::Voter(id) => self.is_voter(id.value),
-            Fact::VoterAt(id, port) => self.is_voter(id.value).map(|_| {
+            Fact::VoterAt(id, port) => self.is_voter(id.value.id()?).map(|_| {
                 let voters = self.leader().map(|node| node.replica().voters());
-                let voter = voters.and_then(|voters| voters.voter(id.value));
+                let voter = voters.and_then(|voters| voters.voter(id.value.id()?));
                 voter.is_some_and(|voter| voter.listeners.iter().any(|(_, at)| at.port == *port))
             }),
             Fact::NonVoter(id) => not(self.is_voter(id.value)),
@@ -268,12 +268,7 @@ impl<'a> Reference<'a> {
                     .map(Node::id)
                     .min()
             }
-            NodeSelector::Followers
-            | NodeSelector::Running
-            | NodeSelector::Brokers
-            | NodeSelector::Controllers
-            | NodeSelector::Zone(_)
-            | NodeSelector::All => None,
+            _ => None,
         };
         let is_selected = |machine: &&Machine| match selector {
             NodeSelector::All => true,

@@ -124,14 +124,16 @@ impl Run {
             Fact::LeaderUnchanged => self.is_leader_unchanged(reason),
             Fact::Exists(entity, on) => self.check_entity_exists(entity, on, reason),
             Fact::InIsr(nodes) => self.check_each(nodes, reason, Self::is_unfenced_and_in_isr),
-            Fact::Leads(id, epoch) => self.leads(id.value, *epoch, reason).into(),
+            Fact::Leads(node, epoch) => (self.fixed_node(node))
+                .map_or(NO_SUCH_NODE, |id| self.leads(id, *epoch, reason).into()),
             Fact::Ready => self.is_ready(reason).into(),
             Fact::MovedOn(nodes, offset) => self.has_advanced(nodes, *offset, reason),
             Fact::CaughtUp(nodes) => self.check_each(nodes, reason, Self::is_caught_up),
             Fact::Converged => self.is_converged(reason).into(),
             Fact::Quiescent => self.is_quiescent(reason).into(),
             Fact::Voter(id) => self.is_voter(id.value, reason),
-            Fact::VoterAt(id, port) => self.is_voter_at(id.value, *port, reason),
+            Fact::VoterAt(node, port) => (self.fixed_node(node))
+                .map_or(NO_SUCH_NODE, |id| self.is_voter_at(id, *port, reason)),
             Fact::NonVoter(id) => !self.is_voter(id.value, reason),
             Fact::Voters(role) => self.check_voters(role, |is_voter| is_voter, reason),
             Fact::NonVoters(role) => self.check_voters(role, |is_voter| !is_voter, reason),

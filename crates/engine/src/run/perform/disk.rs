@@ -51,7 +51,9 @@ impl Run {
     fn perform_disk(&mut self, action: &DiskAction) -> Result<(), Problem> {
         match action {
             DiskAction::Format(format) => self.format(format),
-            DiskAction::Load { node, path, into } => self.load(node.value, path, into.as_deref()),
+            DiskAction::Load { node, path, into } => {
+                self.load(self.fixed_node(node)?, path, into.as_deref())
+            }
             DiskAction::Copy { file, name } => {
                 let content = self.read_file(file)?;
                 self.stored.copies.insert(name.value.clone(), content);
@@ -83,33 +85,36 @@ impl Run {
                 }
                 Ok(())
             }
-            DiskAction::Swap(a, b) | DiskAction::Clone { from: a, to: b } if a.value == b.value => {
-                self.ensure_down(a.value)?;
+            DiskAction::Swap(a, b) | DiskAction::Clone { from: a, to: b }
+                if self.select(a.value) == self.select(b.value) =>
+            {
+                self.ensure_down(self.fixed_node(a)?)?;
                 self.effects
                     .no_effect(format!("both are the disk of node {a}: nothing changes"));
                 Ok(())
             }
             DiskAction::Swap(a, b) => {
-                let (disk_a, disk_b) = (self.disk_of(a.value), self.disk_of(b.value));
-                self.replace_disk(a.value, disk_b)?;
-                self.replace_disk(b.value, disk_a)
+                let (a, b) = (self.fixed_node(a)?, self.fixed_node(b)?);
+                let (disk_a, disk_b) = (self.disk_of(a), self.disk_of(b));
+                self.replace_disk(a, disk_b)?;
+                self.replace_disk(b, disk_a)
             }
             DiskAction::BackUp {
                 node,
                 name,
                 is_synced_only,
             } => {
-                let disk = self.back_up(node.value, *is_synced_only);
+                let disk = self.back_up(self.fixed_node(node)?, *is_synced_only);
                 self.stored.backups.insert(name.value.clone(), disk);
                 Ok(())
             }
             DiskAction::Restore { name, node } => {
                 let disk = self.stored.backups.get(&name.value).cloned();
-                self.replace_disk(node.value, disk.unwrap_or_default())
+                self.replace_disk(self.fixed_node(node)?, disk.unwrap_or_default())
             }
             DiskAction::Clone { from, to } => {
-                let disk = self.disk_of(from.value);
-                self.replace_disk(to.value, disk)
+                let disk = self.disk_of(self.fixed_node(from)?);
+                self.replace_disk(self.fixed_node(to)?, disk)
             }
         }
     }

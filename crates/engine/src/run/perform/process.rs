@@ -200,6 +200,7 @@ impl Run {
             disk.add_shared_files(&self.shared_files);
         }
         self.world.start(id);
+        (self.effects).settle(|expected| (*expected == Expectation::StartTime).then_some(true));
         self.register_ids(id);
         self.observe(id);
         self.effects.record_config_read(id, release);

@@ -1,1 +1,4 @@
 //! The laws of the verdict in `docs/verdicts.md`, each tested through the program on generated input.
+
+mod meaning;
+mod varied;

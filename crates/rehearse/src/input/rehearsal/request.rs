@@ -155,7 +155,7 @@ impl Request {
 
     /// Adds a rolling restart of the controllers, the leader last, and then of the brokers.
     pub fn roll(mut self, release: Release) -> Self {
-        let mut step = PathStep::parse("roll all").expect("a path takes a roll");
+        let mut step = PathStep::parse("roll all", &[]).expect("a path takes a roll");
         step.set_release(Some(release));
         let (entry, location) = (step.into(), None);
         self.files.steps.push(PathLine { entry, location });
@@ -165,7 +165,7 @@ impl Request {
     /// Adds a command of a scenario, such as `upgrade-feature release-version 4.4`, `add-voter 4` or `expect running all`.
     pub fn step(mut self, line: &str) -> Self {
         let location = format!("the step `{}`", scenario::without_secrets(line));
-        match PathStep::parse(line) {
+        match PathStep::parse(line, &self.files.steps) {
             Ok(step) => self.files.steps.push(PathLine {
                 entry: step.into(),
                 location: Some(location),

@@ -155,7 +155,7 @@ impl Reader<'_> {
                 text.replace_range(word.span, release.name());
             }
         }
-        let step = PathStep::parse(&text).map_err(|problem| {
+        let step = PathStep::parse(&text, &self.steps.lines).map_err(|problem| {
             let (name, _) = name_and_rest(line);
             let options = self.parser.names.iter().map(String::as_str);
             let option = nearest(name, options.chain(step_names().map(|step| step as &str)));

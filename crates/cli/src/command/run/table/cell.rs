@@ -36,6 +36,8 @@ pub(crate) struct Cell {
     pub(crate) observed: Vec<Group>,
     /// The injected changes that have had no effect here, and leave no verdict unless they have one elsewhere.
     pub(crate) unused: BTreeSet<engine::judge::Doubt>,
+    /// The same for the changes that the lines name, which differ between the combinations.
+    pub(crate) effects: search::ChangeEffects,
     pub(crate) repeat_command: String,
     /// The run for the HTML report.
     pub(crate) run: Option<RunReport>,
