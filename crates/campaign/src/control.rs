@@ -42,11 +42,16 @@ impl Control {
         reached.retain(|point| !rule_kinds.contains(&&*point.kind));
         // A hash covers neither the disks, nor the source of the bootstrap records, nor all violations.
         let agrees = (
-            control.hash,
+            (control.hash, control.other_hash),
             &control.reached,
             &control.excused,
             control.has_failed(),
-        ) == (result.hash, &reached, &result.excused, result.has_failed());
+        ) == (
+            (result.hash, result.other_hash),
+            &reached,
+            &result.excused,
+            result.has_failed(),
+        );
         self.has_differed.fetch_or(!agrees, Ordering::Relaxed);
         agrees
     }

@@ -52,7 +52,7 @@ pub enum PathEvent {
     Retried(String),
     /// That run has hit this hazard, although a precaution should avoid it.
     Remains(String),
-    /// That run has failed for no known cause.
+    /// Only stored results have this: that run has failed for no known cause, and they say no more about it.
     RetryFails,
 }
 

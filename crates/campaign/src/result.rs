@@ -24,6 +24,9 @@ use crate::stored_checks::StoredChecks;
 pub struct SeedResult {
     pub seed: u64,
     pub hash: u64,
+    /// For an upgrade path that ran twice, with and without the precautions: the hash of the run that does not decide its result.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) other_hash: Option<u64>,
     /// A description of the cluster or the upgrade path that the seed generated.
     #[serde(rename = "drawn")]
     pub description: String,
@@ -108,6 +111,29 @@ impl SeedResult {
             checks: StoredChecks::of(&judgement.checks()),
             ..SeedResult::default()
         }
+    }
+
+    /// Adds what another run of this seed has found, which is not worse.
+    pub(crate) fn add_run(&mut self, judgement: &Judgement, hash: u64) {
+        let mut other = SeedResult::of(judgement);
+        let is_new = |record: &ViolationRecord| {
+            self.violations
+                .iter()
+                .all(|own| own.identity() != record.identity())
+        };
+        other.violations.retain(is_new);
+        self.violations.append(&mut other.violations);
+        other
+            .kind
+            .failures
+            .retain(|key| !self.kind.failures.contains(key));
+        self.kind.failures.append(&mut other.kind.failures);
+        self.excused.append(&mut other.excused);
+        self.excused.sort();
+        self.excused.dedup();
+        self.has_hidden |= other.has_hidden;
+        self.checks.merge(other.checks);
+        self.other_hash = Some(hash);
     }
 
     /// What a batch counts of this seed. On jars, a signature or the baseline can excuse a failure, and a comparison can add one.

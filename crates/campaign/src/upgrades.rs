@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use engine::judge::{AcceptedBugs, RunResult};
 use engine::run::BugOverrides;
 use releases::Release;
-use upgrade::{Checker, Generator, Outcome, Precaution, Verdict};
+use upgrade::{Checker, Generator, Outcome, Precaution, UpgradePath, Verdict};
 
 use crate::path_result::{PathEvent, PathFailure, PathOutcome, PathResult};
 use crate::replay::Replay;
@@ -18,17 +18,55 @@ pub(crate) struct GeneratedPaths {
     pub(crate) releases: BTreeSet<Release>,
 }
 
+struct PathRuns {
+    first: Verdict,
+    retry: Option<Verdict>,
+}
+
+impl PathRuns {
+    /// The worse run, and the other one. Both count.
+    fn by_rank(self) -> (Verdict, Option<Verdict>) {
+        let rank = |verdict: &Verdict| {
+            let mut failures = verdict.judgement.failures();
+            let is_new = failures.any(|entry| verdict.judgement.causes_of(entry).is_empty());
+            (
+                is_new,
+                verdict.result() == RunResult::Failed,
+                !verdict.judgement.passed(),
+            )
+        };
+        match self.retry {
+            Some(retry) if rank(&retry) > rank(&self.first) => (retry, Some(self.first)),
+            retry => (self.first, retry),
+        }
+    }
+}
+
 impl GeneratedPaths {
     pub(crate) fn checker(&self, accepted: &AcceptedBugs) -> Checker {
         Checker::of(accepted.clone(), self.bug_overrides.clone())
     }
 
+    /// Runs the path of a seed. If it hits a hazard of the checklist, it runs again with the precautions.
+    fn runs(&self, seed: u64, accepted: &AcceptedBugs) -> PathRuns {
+        let check = |path: &UpgradePath| {
+            let verdict = self.checker(accepted).verdict(path);
+            verdict.expect("the campaign has validated its arguments")
+        };
+        let path = self.generator.generate(seed);
+        let path = path.expect("the campaign has validated its arguments");
+        let first = check(&path);
+        let has_jars = path.releases().into_iter().any(Release::runs_on_jars);
+        let is_retried =
+            !has_jars && !path.has_precautions() && avoidable_hazards(&first).next().is_some();
+        let precautions = Precaution::ALL.map(|(precaution, _)| precaution);
+        let retry = is_retried.then(|| check(&path.with_precautions(precautions)));
+        PathRuns { first, retry }
+    }
+
+    /// The run that decides the result of a seed.
     pub(crate) fn verdict(&self, seed: u64, accepted: &AcceptedBugs) -> Verdict {
-        let verdict = self
-            .generator
-            .generate(seed)
-            .and_then(|path| self.checker(accepted).verdict(&path));
-        verdict.expect("the campaign has validated its arguments")
+        self.runs(seed, accepted).by_rank().0
     }
 
     pub(crate) fn shrink(
@@ -49,6 +87,8 @@ impl GeneratedPaths {
             .setup()
             .early_upgrade
             .map(|(release, moment)| format!("upgrade to {release} {moment}"));
+        let precautions =
+            (verdict.path.has_precautions()).then(|| "take the precautions".to_owned());
         let steps = verdict.path.describe_steps();
         Replay {
             seed,
@@ -59,12 +99,18 @@ impl GeneratedPaths {
                 .decisive_violation()
                 .map(|entry| entry.violation.clone()),
             description: format!("{verdict}\n"),
-            steps: early_upgrade.into_iter().chain(steps).collect(),
+            steps: precautions
+                .into_iter()
+                .chain(early_upgrade)
+                .chain(steps)
+                .collect(),
         }
     }
 
     pub(crate) fn result(&self, seed: u64, accepted: &AcceptedBugs) -> SeedResult {
-        let verdict = self.verdict(seed, accepted);
+        let runs = self.runs(seed, accepted);
+        let events = self.events(&runs);
+        let (verdict, other) = runs.by_rank();
         let (judgement, decisive) = (&verdict.judgement, verdict.decisive_violation());
         let causes = to_strings(decisive.map_or_default(|entry| judgement.causes_of(entry)));
         let end = match decisive {
@@ -97,22 +143,30 @@ impl GeneratedPaths {
                 }),
                 transitions: Vec::new(),
                 outcome: format!("{verdict}\n"),
-                events: self.events(&verdict),
+                events,
             }),
             events: verdict.events,
             messages: verdict.messages,
             simulated_us: verdict.duration.as_micros() as u64,
             ..SeedResult::of(judgement)
         };
+        if let Some(other) = other {
+            result.add_run(&other.judgement, other.hash);
+        }
         result.mark_injected(&self.bug_overrides.with);
         result.record_jar_violations(judgement, &verdict.path.releases(), accepted);
         result
     }
 
-    fn events(&self, verdict: &Verdict) -> Vec<PathEvent> {
-        let hazards = verdict
-            .hazards()
-            .into_iter()
+    fn events(
+        &self,
+        PathRuns {
+            first: verdict,
+            retry,
+        }: &PathRuns,
+    ) -> Vec<PathEvent> {
+        let hazards = (retry.iter().chain([verdict]))
+            .flat_map(Verdict::hazards)
             .map(|hazard| hazard.name.to_owned());
         let mut once_per_path: BTreeSet<_> = hazards
             .filter(|name| !self.bug_overrides.with.contains(name))
@@ -150,31 +204,9 @@ impl GeneratedPaths {
             events.push(PathEvent::EarlyUpgrade);
         }
         events.extend(once_per_path);
-        events.extend(self.retry_with_precautions(verdict));
-        events
-    }
-
-    /// Tests the checklist on a path that has hit one of its hazards.
-    fn retry_with_precautions(&self, verdict: &Verdict) -> Vec<PathEvent> {
-        let has_jars = verdict
-            .path
-            .releases()
-            .into_iter()
-            .any(Release::runs_on_jars);
-        let mut events: Vec<_> = avoidable_hazards(verdict).map(PathEvent::Retried).collect();
-        if has_jars || events.is_empty() {
-            return Vec::new();
-        }
-        let path = verdict
-            .path
-            .with_precautions(Precaution::ALL.map(|(precaution, _)| precaution));
-        let retry = self
-            .checker(&AcceptedBugs::All)
-            .verdict(&path)
-            .expect("the campaign has validated its arguments");
-        events.extend(avoidable_hazards(&retry).map(PathEvent::Remains));
-        if retry.result() == RunResult::Failed && verdict.result() != RunResult::Failed {
-            events.push(PathEvent::RetryFails);
+        if let Some(retry) = retry {
+            events.extend(avoidable_hazards(verdict).map(PathEvent::Retried));
+            events.extend(avoidable_hazards(retry).map(PathEvent::Remains));
         }
         events
     }

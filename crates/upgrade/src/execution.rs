@@ -1,5 +1,7 @@
 //! One run of an upgrade path.
 
+use std::collections::BTreeSet;
+
 use determinism::Time;
 use engine::judge::{Judgement, Policy};
 use engine::run::BugOverrides;
@@ -13,6 +15,7 @@ use crate::operator::{Operator, PathEnded, Progress};
 use crate::path::{PlannedStep, UpgradePath};
 use crate::preamble;
 use crate::unsupported_step::Aftermath;
+use search::Failure;
 use search::workload::{Cluster, Fault};
 
 /// A finished run. It ends with the first step that cannot be completed.
@@ -172,7 +175,23 @@ fn execute_step(operator: &mut Operator<'_>, number: usize, earlier: &[InjectedF
     operator.take_long_pause(None)?;
     fault.end(&mut operator.cluster);
     operator.end_leader_isolation();
+    // The run without the fault counts too. If only it has shown something, the path goes on from there.
+    let seen = failures(operator);
+    let shows_more =
+        |found: BTreeSet<Failure>| found.is_superset(&seen) && found.len() > seen.len();
+    if let Some(trial) = trial.filter(|trial| shows_more(failures(trial))) {
+        *operator = trial;
+    }
     Ok(())
+}
+
+fn failures(operator: &Operator<'_>) -> BTreeSet<Failure> {
+    operator
+        .cluster
+        .violations()
+        .iter()
+        .map(Failure::of)
+        .collect()
 }
 
 /// Lets the clients work after a supported step, and checks the cluster.

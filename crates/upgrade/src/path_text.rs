@@ -19,6 +19,7 @@ use crate::error::Error;
 use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::old;
 use crate::path::{Brokers, History, Setup, UpgradePath};
+use crate::precaution::Precaution;
 use crate::step::{FeatureLevel, Step};
 use crate::step_text::{self, variant};
 use crate::stored_config::{Scope, StoredConfig};
@@ -92,6 +93,7 @@ impl UpgradePath {
             flag(setup.has_wildcard_listener, "wildcard-listener"),
             flag(setup.touches_records, "touch-records"),
             flag(setup.has_maintenance, "maintenance"),
+            flag(self.has_precautions(), "precautions"),
             Some(setup.environment_line()),
         ];
         let mut items: Vec<String> = cluster.into_iter().flatten().collect();
@@ -174,6 +176,9 @@ impl UpgradePath {
             ["wildcard-listener"] => setup.has_wildcard_listener = true,
             ["touch-records"] => setup.touches_records = true,
             ["maintenance"] => setup.has_maintenance = true,
+            ["precautions"] => {
+                self.precautions = Precaution::ALL.map(|(precaution, _)| precaution).into()
+            }
             ["environment" | "start-time" | "latency", ..] => match parse_command(&words.join(" "))
                 .ok()?
             {

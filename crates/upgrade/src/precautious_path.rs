@@ -39,6 +39,11 @@ impl UpgradePath {
         path
     }
 
+    /// Whether the operator follows the checklist.
+    pub fn has_precautions(&self) -> bool {
+        !self.precautions.is_empty()
+    }
+
     /// Whether the operator deletes this config before a roll, and does not set it again.
     pub(crate) fn gives_up(&self, config: &StoredConfig) -> bool {
         if config.scope != Scope::Topic || !self.precautions.contains(&Precaution::DeleteConfigs) {

@@ -235,6 +235,9 @@ impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let result = label(self.outcome(), self.result());
         write!(f, "{result}: {}", self.path.describe_cluster())?;
+        if self.path.has_precautions() {
+            write!(f, "; with the precautions")?;
+        }
         if !self.without_effect.is_empty() {
             write!(f, "; {} changed no run", self.without_effect.join(" and "))?;
         }
