@@ -160,8 +160,8 @@ fn searches_allow_for_a_long_start() {
 }
 
 #[test]
-fn a_run_that_ends_during_a_start_says_so() {
-    run(QUORUM, "restart 3 on 4.0.2\nrun 1s").assert_out(0, "node 3 is still starting at the end");
+fn a_start_that_is_under_way_ends_before_the_verdict() {
+    run(QUORUM, "restart 3 on 4.0.2\nrun 1s").assert_out(0, "passed");
 }
 
 #[test]

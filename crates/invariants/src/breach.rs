@@ -14,6 +14,9 @@ use super::exit_justification::ExitJustification;
 use super::observation::AdminChange;
 use super::one_line::joined;
 
+/// A lost topic can have thousands of partitions.
+const MAX_LISTED_RECORDS: usize = 50;
+
 macro_rules! breaches {
     ($($variant:ident $name:literal { $($field:ident: $kind:ty),* } => ($($text:tt)+);)*
      @metadata $($promise:ident $promise_name:literal $statement:literal;)*) => {
@@ -28,6 +31,9 @@ macro_rules! breaches {
             /// Carries a [`difference`](crate::Violation::difference) from a checker to its violation, which never has this variant.
             #[doc(hidden)]
             Detailed { breach: Box<Breach>, difference: String },
+            /// The same for the [`others`](crate::Violation::others).
+            #[doc(hidden)]
+            WithOthers { breach: Box<Breach>, others: String },
             /// An exit that EXIT-1 permits. It fails only a scenario that does not expect it.
             PermittedExit { reason: ExitReason, justification: ExitJustification, description: String },
         }
@@ -68,7 +74,7 @@ macro_rules! breaches {
                     $(Breach::$variant { .. } => Symptom::$variant,)*
                     $(Breach::$promise { .. } => Symptom::$promise,)*
                     Breach::RecordDiffers { .. } => Symptom::ImageDiffers,
-                    Breach::Detailed { breach, .. } => breach.symptom(),
+                    Breach::Detailed { breach, .. } | Breach::WithOthers { breach, .. } => breach.symptom(),
                     Breach::PermittedExit { .. } => Symptom::ProcessExits,
                 }
             }
@@ -82,6 +88,7 @@ macro_rules! breaches {
                     $(Breach::$promise { subject, offset } => write!(f, "{subject} at offset {offset}: {}", $statement),)*
                     Breach::RecordDiffers { offset, difference } => write!(f, "{}: {difference}", Breach::ImageDiffers { offset: *offset }),
                     Breach::Detailed { breach, difference } => write!(f, "{breach}: {difference}"),
+                    Breach::WithOthers { breach, others } => write!(f, "{breach}; {others}"),
                     Breach::PermittedExit { description, .. } => write!(f, "it exits: {description}"),
                 }
             }
@@ -149,6 +156,7 @@ breaches! {
         "the high watermark is {high_watermark} and the log ends at {end}");
     CommittedMissing "committed-missing" { offset: i64, end: i64 } => (
         "offset {offset} was committed, and this log ends at {end}");
+    CommittedNowhere "committed-nowhere" { offset: i64 } => ("offset {offset} was committed, and no controller has it any more");
     CommittedReplaced "committed-replaced" { offset: i64, epoch: i32, found: i32 } => (
         "offset {offset} was committed in epoch {epoch}, and this log holds another batch of epoch {found} there");
     LeaderIncomplete "leader-incomplete" { epoch: i32, offset: i64, committed_in: i32, end: i64 } => (
@@ -345,6 +353,27 @@ impl Breach {
                 difference,
             },
             None => self,
+        }
+    }
+
+    /// Adds the names of further records that are in this `state`, such as "lost". Call it last.
+    pub(crate) fn with_others(
+        self,
+        state: &str,
+        names: impl Iterator<Item = impl fmt::Display>,
+    ) -> Self {
+        let mut names = names.fuse();
+        let listed: Vec<String> = (names.by_ref().take(MAX_LISTED_RECORDS))
+            .map(|name| name.to_string())
+            .collect();
+        let rest = match names.count() {
+            _ if listed.is_empty() => return self,
+            0 => String::new(),
+            count => format!(", and {count} more"),
+        };
+        Breach::WithOthers {
+            breach: Box::new(self),
+            others: format!("also {state}: {}{rest}", listed.join(", ")),
         }
     }
 

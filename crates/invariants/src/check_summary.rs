@@ -18,6 +18,7 @@ use crate::violation::Violation;
 #[non_exhaustive]
 pub struct CheckSummary {
     pub(crate) violations: Vec<Violation>,
+    pub(crate) repeats: Vec<Violation>,
     pub skipped: BTreeSet<Skip>,
     /// What each of the `skipped` checks left out, and when. One that concerns the whole run has no entry.
     pub skipped_parts: BTreeMap<(Skip, Subject), Period>,
@@ -49,6 +50,17 @@ impl CheckSummary {
     /// Every violation, in order, once for each invariant and symptom.
     pub fn violations(&self) -> &[Violation] {
         &self.violations
+    }
+
+    /// The later violations with the symptom of one of [`Self::violations`], but in another process or about other records. Each can
+    /// have a cause of its own. They are in neither the journal nor the hash.
+    pub fn repeats(&self) -> &[Violation] {
+        &self.repeats
+    }
+
+    /// The violations and their repeats.
+    pub fn violations_and_repeats(&self) -> impl Iterator<Item = &Violation> + Clone {
+        self.violations.iter().chain(&self.repeats)
     }
 
     /// Leaves out the first `count` exits, which the caller expects, and the violations of EXIT-1 that report them.

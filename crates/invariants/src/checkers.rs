@@ -262,6 +262,7 @@ impl Invariants {
                 self.record_start_on_changed_files(now, observation.node);
                 self.started_nodes.insert(observation.node);
                 self.reports.diverged_nodes.remove(&observation.node);
+                self.reports.found.remove(&Some(observation.node));
                 self.replaced_disks.remove(&observation.node);
             }
             Observed::Answered { answer, .. } => {

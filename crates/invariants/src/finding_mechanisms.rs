@@ -76,7 +76,10 @@ impl FindingMechanisms {
                 | Symptom::LogsDiffer
                 | Symptom::CommittedReplaced
         );
-        let shows_loss = violation.breach.symptom() == Symptom::NoMajority;
+        let shows_loss = matches!(
+            violation.breach.symptom(),
+            Symptom::NoMajority | Symptom::CommittedNowhere
+        );
         if !(shows_loss || shows_election && violation.node.as_ref().is_some_and(lacks_records)) {
             return false;
         }

@@ -272,6 +272,8 @@ impl ObservedResponse<'_> {
 pub struct Elections<'a> {
     /// When each leader since the last fault or operation was elected.
     pub undisturbed: &'a [Time],
+    /// The last election at which a link or a disk was so slow, or lost so many packets, that this may be its reason.
+    pub last_slow: Option<Time>,
     /// What is wrong with a setting that keeps followers from hearing from any leader in time.
     pub setting: Option<&'a str>,
 }

@@ -71,6 +71,20 @@ pub(super) fn describe(
     differing: &[&DifferingRecord],
     topic_name: &dyn Fn(Uuid) -> Option<String>,
 ) -> Option<String> {
+    let [missing, extra] = first_pair(differing).map(|entry| Some(&entry?.record));
+    describe_pair(missing, extra, topic_name)
+}
+
+/// The keys of the records that [`describe`] leaves out.
+pub(super) fn other_keys<'a>(differing: &[&'a DifferingRecord]) -> impl Iterator<Item = &'a Key> {
+    let mut keys: BTreeSet<&Key> = differing.iter().map(|entry| &entry.key).collect();
+    for described in first_pair(differing).into_iter().flatten() {
+        keys.remove(&described.key);
+    }
+    keys.into_iter()
+}
+
+fn first_pair<'a>(differing: &[&'a DifferingRecord]) -> [Option<&'a DifferingRecord>; 2] {
     let missing = differing.iter().find(|entry| entry.is_missing);
     let extras = || differing.iter().filter(|entry| !entry.is_missing);
     let first = extras().next();
@@ -80,8 +94,7 @@ pub(super) fn describe(
         missing.is_some_and(|missing| missing.key == entry.key)
             && first.map(kind) == Some(kind(entry))
     });
-    let [missing, extra] = [missing, same_key.or(first)].map(|entry| Some(&entry?.record));
-    describe_pair(missing, extra, topic_name)
+    [missing, same_key.or(first)].map(Option::<&_>::copied)
 }
 
 /// Describes that `missing` was expected and `extra` was not, starting with a record's type. Secrets are redacted.

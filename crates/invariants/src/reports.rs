@@ -1,6 +1,6 @@
 //! [`Reports`] collects the violations of a run in one list.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use determinism::Time;
@@ -24,8 +24,10 @@ pub(crate) struct Reports {
     pub(crate) summary: CheckSummary,
     /// The nodes whose current process has been reported for metadata that do not match the committed log.
     pub(crate) diverged_nodes: BTreeSet<NodeId>,
-    /// How many violations at the end of the list are so new that nobody has looked for their mechanisms.
-    pub(crate) unexamined: usize,
+    /// The invariant and the [matter](Violation::matter) of all that was found on the current process of each node.
+    pub(crate) found: BTreeMap<Option<NodeId>, BTreeSet<(&'static str, String)>>,
+    /// The violations that are so new that nobody has looked for their mechanisms.
+    pub(crate) unexamined: Vec<Violation>,
 }
 
 /// This output is hashed to detect equal simulation states, so it omits the fields that do not affect the rest of a run.
@@ -39,8 +41,8 @@ impl fmt::Debug for Reports {
 }
 
 impl Reports {
-    /// Records a violation, once for each symptom, so that an accepted one cannot hide another. With real nodes, whose symptoms are
-    /// less specific, that is once for each signature. Returns whether it is new.
+    /// Records a violation, and returns whether its symptom is new. A later one becomes a [repeat](CheckSummary::repeats), so that an
+    /// accepted cause cannot hide another. With real nodes, each signature counts as a symptom, and there are no repeats.
     pub(crate) fn add(
         &mut self,
         at: Time,
@@ -77,15 +79,19 @@ impl Reports {
             None => other.id == id && other.breach.symptom() == symptom,
         };
         let is_new = !summary.violations.iter().any(is_same);
+        let is_other = (self.found.entry(node).or_default()).insert((id, violation.matter()));
         if is_new {
             self.push(violation);
+        } else if is_other && own_signature.is_none() {
+            summary.repeats.push(violation.clone());
+            self.unexamined.push(violation);
         }
         is_new
     }
 
     fn push(&mut self, violation: Violation) {
-        self.summary.violations.push(violation);
-        self.unexamined += 1;
+        self.summary.violations.push(violation.clone());
+        self.unexamined.push(violation);
     }
 
     /// Adds an exit to `summary.process_exits`. Only [`Self::report_exit`] turns it into a reported violation. A node
@@ -198,6 +204,23 @@ mod tests {
             .map(|violation| violation.at)
             .collect();
         assert_eq!(times, [1, 3].map(Time::from_secs));
+    }
+
+    #[test]
+    fn another_node_or_record_is_a_repeat_and_another_offset_is_not() {
+        let mut reports = Reports::default();
+        for (node, offset, record) in [(1, 5, "a"), (1, 6, "a"), (2, 7, "a"), (1, 8, "b")] {
+            let breach = Breach::ImageDiffers { offset }.with_difference(record.to_owned());
+            let at = Time::from_secs(offset as u64);
+            reports.add(at, Some(NodeId(node)), check("SNAP-3"), breach);
+        }
+        let times: Vec<_> = reports
+            .summary
+            .repeats
+            .iter()
+            .map(|found| found.at)
+            .collect();
+        assert_eq!(times, [7, 8].map(Time::from_secs));
     }
 
     #[test]

@@ -234,6 +234,10 @@ skips! {
         "Every node's files were changed, or were erased after a confirmed change. Whether the earlier commits survive is not checked; use a condition.";
     DivergedNode, "META-1/diverged-node", Omitted, METADATA_PROMISES,
         "A node's metadata differ from the committed log, which is reported. Until it restarts, the wrong decisions that follow are not.";
+    SlowElections, "LIVE-6/slow-environment", Omitted, ["LIVE-6"],
+        "Five leaders were elected within a minute. A link or a sync above 100 ms, or a packet loss above 1 %, may be the reason.";
+    UnfinishedStart, "EXIT-1/unfinished-start", Stopped, ["EXIT-1"],
+        "A process is still starting at the end, and cannot go on, as when it is paused. Nothing shows that it can run.";
     Handover, "LIVE-4/no-successor", NotApplicable, ["LIVE-4"],
         "LIVE-4 checks a handover only if the leader is one of at least three voters.";
 

@@ -17,6 +17,8 @@ pub struct Violation {
     pub breach: Breach,
     /// The first record, key or topic that differs, if `breach` does not name it.
     pub difference: Option<String>,
+    /// A clause that names the further records which are lost or wrong.
+    pub others: Option<String>,
     /// The rule in one sentence.
     pub statement: &'static str,
     /// Where Kafka or its documents state the rule.
@@ -25,6 +27,10 @@ pub struct Violation {
 
 impl Violation {
     pub(crate) fn new(at: Time, node: Option<NodeId>, check: Check, breach: Breach) -> Self {
+        let (breach, others) = match breach {
+            Breach::WithOthers { breach, others } => (*breach, Some(others)),
+            breach => (breach, None),
+        };
         let (breach, difference) = match breach {
             Breach::Detailed { breach, difference } => (*breach, Some(difference)),
             breach => (breach, None),
@@ -35,6 +41,7 @@ impl Violation {
             node,
             breach,
             difference,
+            others,
             statement: check.statement,
             source: check.source,
         }
@@ -42,10 +49,51 @@ impl Violation {
 
     /// The description of the violation for users.
     pub fn message(&self) -> String {
+        match &self.others {
+            Some(others) => format!("{}; {others}", self.short_message()),
+            None => self.short_message(),
+        }
+    }
+
+    /// The description in a transcript, which names only the first record.
+    pub fn short_message(&self) -> String {
         match &self.difference {
             Some(difference) => format!("{}: {difference}", self.breach),
             None => self.breach.to_string(),
         }
+    }
+
+    /// What is wrong, without the offsets and times that change while it stays wrong.
+    pub fn matter(&self) -> String {
+        let mut text = self.breach.to_string();
+        text.retain(|c| !c.is_ascii_digit());
+        let subject = match &self.breach {
+            Breach::WrongResponse {
+                request: subject, ..
+            }
+            | Breach::WrongResult { request: subject }
+            | Breach::OtherResponse {
+                request: subject, ..
+            }
+            | Breach::OtherEffect {
+                request: subject, ..
+            }
+            | Breach::ReplayDiffers {
+                difference: subject,
+                ..
+            }
+            | Breach::SnapshotDiffers {
+                difference: subject,
+                ..
+            }
+            | Breach::PartitionState {
+                partition: subject, ..
+            } => Some(subject.as_str()),
+            breach => breach.subject(),
+        };
+        let records = [subject, self.difference.as_deref(), self.others.as_deref()];
+        text.extend(records.into_iter().flatten());
+        text
     }
 }
 

@@ -2,7 +2,10 @@
 
 mod host;
 mod typed;
+mod unread;
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use determinism::Time;
@@ -27,7 +30,8 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(30);
 /// There are two interfaces. The typed one ([`Self::apply`], [`Self::wait_until`], [`Self::expect`], [`Self::request`]) returns an
 /// [`Error`] for everything that goes wrong, including a violated invariant. The other methods take text in the scenario
 /// language (`docs/scenarios.md`), such as `"1 3"`, `"leader"` or `"all"` for nodes. They return an error for a failed
-/// expectation or a timeout, and leave violations to [`Self::check`] and [`Self::judge`].
+/// expectation or a timeout, and leave violations to [`Self::check`] and [`Self::judge`]. Dropping a cluster
+/// panics if it has a violation that none of these has reported.
 ///
 /// ```
 /// use std::time::Duration;
@@ -52,6 +56,7 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(30);
 /// ```
 pub struct Cluster {
     pub(crate) session: Session<'static, 'static>,
+    read: RefCell<BTreeSet<unread::ReadViolation>>,
 }
 
 impl Cluster {
@@ -104,7 +109,10 @@ impl Cluster {
         };
         let reject_load = Box::leak(Box::new(reject_load));
         let session = Session::begin(&header, reject_load)?;
-        Ok(Cluster { session })
+        Ok(Cluster {
+            session,
+            read: RefCell::default(),
+        })
     }
 
     // ── Actions ─────────────────────────────────────────────────────────────────────────────────────────────────────

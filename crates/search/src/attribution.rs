@@ -13,17 +13,21 @@
 //!
 //! A run of the published releases needs no rerun for a bug whose observed mechanism accounts for all that a check has found.
 //!
+//! A run can have a failure several times, each for its own cause. If a fix keeps the schedule, their times tell them apart.
+//!
 //! A finding is the cause if its mechanism was observed at this failure, and the failure needs no injected bug.
 
+mod repeats;
 mod unlisted;
 
 use std::collections::BTreeMap;
 
 use determinism::Time;
 use invariants::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition};
-use invariants::{Explanation, LIVENESS_PROPERTIES, Symptom};
+use invariants::{Explanation, Symptom};
 use releases::{KNOWN_BUGS, KnownBug};
 
+use self::repeats::period_of;
 use super::failure::Failure;
 use super::rerunnable::{Evidence, Rerun, Rerunnable};
 
@@ -62,9 +66,16 @@ struct Causes {
 fn find_causes(simulation: &dyn Rerunnable, run: &Evidence) -> Vec<Causes> {
     let failures = run.failures.iter();
     let mut search = Attribution::new(simulation, run);
-    failures
-        .map(|(failure, at)| search.causes_of(failure, *at))
-        .collect()
+    let find = |(failure, at): &(Failure, Time)| {
+        let causes = search.causes_of(failure, *at);
+        if !causes.bugs.is_empty() {
+            search
+                .named
+                .push((failure.clone(), *at, causes.bugs.clone()));
+        }
+        causes
+    };
+    failures.map(find).collect()
 }
 
 type Bugs = Vec<&'static KnownBug>;
@@ -73,9 +84,10 @@ struct Attribution<'a> {
     simulation: &'a dyn Rerunnable,
     run: &'a Evidence,
     present_bugs: Bugs,
-    reruns: BTreeMap<Vec<&'static str>, Option<Rerun>>,
-    /// The failures of the control runs: other schedules with all known bugs fixed. Computed on first use.
-    controls: Option<Vec<Failure>>,
+    /// The bugs that were named so far, each with the failure and its time.
+    named: Vec<(Failure, Time, Bugs)>,
+    /// The reruns, by the fixed bugs and the schedule.
+    reruns: BTreeMap<(Vec<&'static str>, Option<u64>), Option<Rerun>>,
     /// Whether a failure counts as gone if it returns in a rerun by the mechanism of a finding.
     discounts_findings: bool,
 }
@@ -91,8 +103,8 @@ impl<'a> Attribution<'a> {
                 .filter(|bug| bug.scenario.is_some() || KnownFailure::of(bug).is_some())
                 .filter(|bug| simulation.may_reach(bug))
                 .collect(),
+            named: Vec::new(),
             reruns: BTreeMap::new(),
-            controls: None,
             discounts_findings: false,
         }
     }
@@ -103,23 +115,24 @@ impl<'a> Attribution<'a> {
         if let Some((row, bug)) = observed.and_then(|row| Some((row, row.case_of?)))
             && self.simulation.may_reach(bug)
             && !self.simulation.additions().contains(&bug.id)
-            && let finding @ Some(_) = self.confirm_finding(row, failure)
+            && let finding @ Some(_) = self.confirm_finding(row, failure, at)
         {
             let bugs = vec![bug];
             return Causes { finding, bugs };
         }
-        if let Some(bugs) = self.causes_by_mechanism(failure, at) {
-            let finding = None;
-            return Causes { finding, bugs };
-        }
-        if let Some(bugs) = self.causes_of_consequence(failure, at) {
+        if let Some(bugs) = (self.causes_by_mechanism(failure, at))
+            .or_else(|| self.causes_of_repeat(failure, at))
+            .or_else(|| self.causes_of_consequence(failure, at))
+        {
             let finding = None;
             return Causes { finding, bugs };
         }
         let (mut finding, mut bugs) = (None, self.causes_of_listed_symptom(failure, at));
         if bugs.is_empty() {
             match observed {
-                Some(row) if row.case_of.is_none() => finding = self.confirm_finding(row, failure),
+                Some(row) if row.case_of.is_none() => {
+                    finding = self.confirm_finding(row, failure, at)
+                }
                 _ => (finding, bugs) = self.causes_that_hide_a_finding(failure, at),
             }
         }
@@ -128,6 +141,9 @@ impl<'a> Attribution<'a> {
                 return causes;
             }
             bugs = self.causes_of_unlisted_symptom(failure, at);
+            if bugs.is_empty() {
+                bugs = self.causes_of_unfit_wait(failure, at).unwrap_or_default();
+            }
         }
         Causes { finding, bugs }
     }
@@ -170,9 +186,7 @@ impl<'a> Attribution<'a> {
     /// The bugs whose observed mechanisms account for all that the check has found. A change to the release could imitate them.
     fn causes_by_mechanism(&self, failure: &Failure, at: Time) -> Option<Bugs> {
         let summary = self.simulation.observations();
-        let mut violations = summary.violations().iter();
-        let violation = violations
-            .find(|violation| violation.at == at && Failure::of(violation) == *failure)?;
+        let violation = self.violation_at(failure, at)?;
         let Explanation::Complete(ids) = summary.explanation(violation)? else {
             return None;
         };
@@ -194,20 +208,24 @@ impl<'a> Attribution<'a> {
     }
 
     /// The name of a finding whose mechanism was observed, unless a change to the release has set it off.
-    fn confirm_finding(&mut self, row: &KnownFailure, failure: &Failure) -> Option<&'static str> {
+    fn confirm_finding(
+        &mut self,
+        row: &KnownFailure,
+        failure: &Failure,
+        at: Time,
+    ) -> Option<&'static str> {
         let (name, _) = row.finding?;
-        let additions = self.simulation.additions();
+        let (additions, run) = (self.simulation.additions(), self.run);
+        if additions.is_empty() {
+            return Some(name);
+        }
+        let released = &self.rerun_without(additions, None)?.evidence;
+        let period = period_of(run, failure, at, released);
         // An injected bug can cause an exit for the same reason as a finding, so the messages must match too.
-        let is_same =
-            |(other, _): &(Failure, Time)| other == failure && other.label == failure.label;
-        let is_of_release = additions.is_empty()
-            || self
-                .rerun_without(additions)?
-                .evidence
-                .failures
-                .iter()
-                .any(is_same);
-        is_of_release.then_some(name)
+        let is_same = |(other, time): &(Failure, Time)| {
+            other == failure && other.label == failure.label && period.contains(time)
+        };
+        released.failures.iter().any(is_same).then_some(name)
     }
 
     /// The bugs after whose fix the run gets far enough to fail in the same way for a finding, and that finding.
@@ -353,22 +371,22 @@ impl<'a> Attribution<'a> {
         failure: &Failure,
         at: Time,
     ) -> Option<Vec<Failure>> {
-        let discounts_findings = self.discounts_findings;
+        let (discounts_findings, run) = (self.discounts_findings, self.run);
         let fixed = self.observed_rerun(bugs)?;
         if fixed.evidence.stuck_at.is_some_and(|stuck| stuck < at) {
             return None;
         }
-        if !discounts_findings && fixed.evidence.has(failure) {
+        let period = period_of(run, failure, at, &fixed.evidence);
+        let is_same = |(other, time): &(Failure, Time)| other == failure && period.contains(time);
+        if !discounts_findings && fixed.evidence.failures.iter().any(is_same) {
             return Some(vec![failure.clone()]);
         }
         // A run reports every symptom of a safety property, so none of them hides another.
-        let is_wait = LIVENESS_PROPERTIES
-            .iter()
-            .any(|property| property.id == failure.id);
-        let remaining = fixed
-            .unexplained()
-            .filter(|other| *other == failure || is_wait && other.id == failure.id);
-        let remaining: Vec<Failure> = remaining.cloned().collect();
+        let is_wait = failure.is_wait();
+        let remaining = fixed.unexplained().filter(|entry| {
+            is_same(entry) || is_wait && entry.0.id == failure.id && entry.0 != *failure
+        });
+        let remaining: Vec<Failure> = remaining.map(|(other, _)| other.clone()).collect();
         (remaining.contains(failure) || self.is_reproduced(failure)).then_some(remaining)
     }
 
@@ -377,15 +395,26 @@ impl<'a> Attribution<'a> {
     }
 
     fn observed_rerun(&mut self, bugs: &[&'static KnownBug]) -> Option<&Rerun> {
-        self.rerun_without(bugs.iter().map(|bug| bug.id).collect())
+        self.rerun_without(bugs.iter().map(|bug| bug.id).collect(), None)
     }
 
-    fn rerun_without(&mut self, mut ids: Vec<&'static str>) -> Option<&Rerun> {
+    fn rerun_without(
+        &mut self,
+        mut ids: Vec<&'static str>,
+        schedule: Option<u64>,
+    ) -> Option<&Rerun> {
         ids.sort_unstable();
-        let entry = self.reruns.entry(ids);
+        let entry = self.reruns.entry((ids, schedule));
         entry
-            .or_insert_with_key(|ids| self.simulation.rerun(ids, None))
+            .or_insert_with_key(|(ids, schedule)| self.simulation.rerun(ids, *schedule))
             .as_ref()
+    }
+
+    /// Whether the failure also happens without the injected mutants.
+    fn is_independent_of_mutants(&mut self, failure: &Failure) -> bool {
+        let mutants = self.simulation.mutants();
+        mutants.is_empty()
+            || (self.rerun_without(mutants, None)).is_some_and(|run| run.evidence.has(failure))
     }
 
     /// Whether `bugs` may be blamed wrongly: `failure` needs a mutant, or it recurs in a control run although they are fixed.
@@ -396,32 +425,19 @@ impl<'a> Attribution<'a> {
         if !needs_controls && self.simulation.mutants().is_empty() || self.keeps_schedule(bugs) {
             return false;
         }
-        let controls = || control_failures(self.simulation, &self.present_bugs);
-        !is_independent_of_mutants(self.simulation, failure)
-            || (needs_controls && self.controls.get_or_insert_with(controls).contains(failure))
+        let ids: Vec<&str> = self.present_bugs.iter().map(|bug| bug.id).collect();
+        !self.is_independent_of_mutants(failure)
+            || needs_controls
+                && (1..=CONTROL_SCHEDULES).any(|schedule| {
+                    let control = self.rerun_without(ids.clone(), Some(schedule));
+                    control.is_some_and(|run| run.unexplained().any(|(other, _)| other == failure))
+                })
     }
 
     /// Whether fixing `bugs` leaves the schedule as it is, so that luck has no part in the result.
     fn keeps_schedule(&mut self, bugs: &[&'static KnownBug]) -> bool {
         self.rerun(bugs).map(|fixed| fixed.events) == Some(self.run.events)
     }
-}
-
-/// Whether the failure also happens without the injected mutants.
-fn is_independent_of_mutants(simulation: &dyn Rerunnable, failure: &Failure) -> bool {
-    simulation.occurs_without(&simulation.mutants(), failure)
-}
-
-/// Runs the control schedules with all known bugs fixed, and returns their failures that no finding explains.
-fn control_failures(
-    simulation: &dyn Rerunnable,
-    present_bugs: &[&'static KnownBug],
-) -> Vec<Failure> {
-    let ids: Vec<&str> = present_bugs.iter().map(|bug| bug.id).collect();
-    let runs =
-        (1..=CONTROL_SCHEDULES).filter_map(|schedule| simulation.rerun(&ids, Some(schedule)));
-    runs.flat_map(|run| run.unexplained().cloned().collect::<Vec<_>>())
-        .collect()
 }
 
 #[cfg(test)]

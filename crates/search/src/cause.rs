@@ -192,6 +192,7 @@ mod tests {
             node: None,
             breach: invariants::Breach::ImageDiffers { offset: 1 },
             difference: None,
+            others: None,
             source: "",
             statement: "",
         }))

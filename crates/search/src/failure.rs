@@ -2,7 +2,7 @@ use std::cmp::Ordering;
 
 use engine::describe::without_numbers;
 use invariants::known_failures::KnownFailure;
-use invariants::{Symptom, Violation};
+use invariants::{LIVENESS_PROPERTIES, Symptom, Violation};
 use node::ExitReason;
 
 /// Identifies a failure, so that runs that fail in the same way compare equal. Message texts are not part of the identity.
@@ -50,6 +50,13 @@ impl Failure {
         matches!(self.id, "LIVE-1" | "LIVE-2" | "LIVE-3")
     }
 
+    /// Whether a line that waits has reported it.
+    pub(crate) fn is_wait(&self) -> bool {
+        LIVENESS_PROPERTIES
+            .iter()
+            .any(|property| property.id == self.id)
+    }
+
     fn identity(&self) -> (&'static str, Symptom, Option<ExitReason>) {
         (self.id, self.symptom, self.exit)
     }
@@ -90,6 +97,7 @@ mod tests {
             node: None,
             breach,
             difference,
+            others: None,
             source: "",
             statement: "",
         })

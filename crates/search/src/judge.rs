@@ -17,7 +17,7 @@ pub fn generated_verdict(
     events: u64,
     scenario: impl FnOnce() -> Scenario,
 ) -> Judgement {
-    if judgement.first_failure().is_some() {
+    if judgement.needs_causes() {
         let (options, files) = (Options::default(), InputFiles::new());
         ScenarioInputs::new(&scenario(), &options, &files).attribute(&mut judgement, events);
     }
@@ -85,7 +85,7 @@ impl ScenarioInputs<'_> {
 
     /// Like [`Self::attribute`], for the violations with this status.
     pub fn attribute_status(self, judgement: &mut Judgement, status: Status, events: u64) {
-        if judgement.with_status(status).next().is_none() {
+        if judgement.unattributed(status).next().is_none() {
             return;
         }
         let injected = self.injected_bugs();

@@ -136,7 +136,9 @@ impl<'a> OriginalRun<'a> {
         let exits = summary.process_exits.iter().filter(|exit| {
             exit.justification.is_none() || justified_exits.contains(&Failure::of(&exit.violation))
         });
-        let violations = (summary.violations().iter()).chain(exits.map(|exit| &exit.violation));
+        let violations = summary
+            .violations_and_repeats()
+            .chain(exits.map(|exit| &exit.violation));
         let evidence = Evidence {
             stuck_at: (!trial.is_complete).then(|| trial.run.now()),
             ..Evidence::of(violations, events)

@@ -100,9 +100,13 @@ impl ScenarioInputs<'_> {
             failures(&self.run_with(&control.followed_by(&ending), &self.plain_options())?);
         let after = failures(&self.run_with(&treated.followed_by(&ending), &options)?);
         let (failure, known) = (Failure::of(violation), &before | &failures(&whole.run));
+        let summary = whole.run.check_summary();
+        let is_repeat = summary.repeats().contains(violation);
         Some(
             match (before.contains(&failure), after.contains(&failure)) {
                 (false, false) => RemedyEffect::Unknown,
+                // An earlier cause has the same symptom.
+                (_, true) if is_repeat => RemedyEffect::Unknown,
                 (true, false) if after.is_subset(&known) => RemedyEffect::Helps,
                 _ => RemedyEffect::Fails,
             },

@@ -43,6 +43,8 @@ impl Evidence {
 pub struct Rerun {
     pub(crate) evidence: Evidence,
     findings: Vec<Option<&'static str>>,
+    /// The first wait that has failed, and whether no cluster could have fulfilled it.
+    pub(crate) first_failed_wait: Option<(Failure, bool)>,
 }
 
 impl Rerun {
@@ -61,26 +63,37 @@ impl Rerun {
                     .0,
             )
         });
+        let waits = evidence
+            .failures
+            .iter()
+            .filter(|(failure, _)| failure.is_wait());
+        let first_failed_wait = waits.min_by_key(|(_, at)| *at).map(|(wait, at)| {
+            let held = summary.preconditions_at(*at, None);
+            (wait.clone(), held.contains(&Precondition::ImpossibleWait))
+        });
         Rerun {
+            first_failed_wait,
             findings: findings.collect(),
             evidence,
         }
     }
 
-    fn failures(&self) -> impl Iterator<Item = (&Failure, Option<&'static str>)> {
-        let failures = self.evidence.failures.iter().map(|(failure, _)| failure);
-        failures.zip(self.findings.iter().copied())
+    fn failures(&self) -> impl Iterator<Item = (&(Failure, Time), Option<&'static str>)> {
+        self.evidence
+            .failures
+            .iter()
+            .zip(self.findings.iter().copied())
     }
 
-    /// The failures that no finding explains.
-    pub(crate) fn unexplained(&self) -> impl Iterator<Item = &Failure> {
+    /// The failures that no finding explains, with their times.
+    pub(crate) fn unexplained(&self) -> impl Iterator<Item = &(Failure, Time)> {
         self.failures()
-            .filter_map(|(failure, finding)| finding.is_none().then_some(failure))
+            .filter_map(|(entry, finding)| finding.is_none().then_some(entry))
     }
 
     pub(crate) fn finding_of(&self, failure: &Failure) -> Option<&'static str> {
         self.failures()
-            .find_map(|(other, finding)| finding.filter(|_| other == failure))
+            .find_map(|((other, _), finding)| finding.filter(|_| other == failure))
     }
 }
 

@@ -331,10 +331,25 @@ impl Network {
         (self.links.get(&direction)).is_some_and(|link| link.is_impaired(self.default_delay))
     }
 
+    /// Whether this direction is open, and has no limit on its bandwidth. It can still be slow, or lose packets.
+    pub fn is_open(&self, direction: Direction) -> bool {
+        let link = self.links.get(&direction);
+        link.is_none_or(|link| link.state != LinkState::Cut && link.bytes_per_second.is_none())
+    }
+
+    /// The share of the packets that this direction loses, in parts per million.
+    pub fn loss_of(&self, direction: Direction) -> u32 {
+        self.links.get(&direction).map_or(0, |link| link.loss)
+    }
+
+    /// Whether a message rule or a DNS override is in force. The state of a link does not show them.
+    pub fn has_message_fault(&self) -> bool {
+        !(self.rules.is_empty() && self.dns_overrides.is_empty())
+    }
+
     /// Whether [`Self::heal`] would change nothing.
     pub fn is_healthy(&self) -> bool {
-        self.rules.is_empty()
-            && self.dns_overrides.is_empty()
+        !self.has_message_fault()
             && !(self.links.values()).any(|link| link.is_impaired(self.default_delay))
     }
 

@@ -168,12 +168,12 @@ fn migrate(source: &ScenarioText, args: &MigrateArgs) -> Result<Option<Migration
     }
     let mut stopped = Vec::new();
     if args.expect_violations {
-        let expected: BTreeSet<&str> = before
-            .outcome
-            .unexpected_violations()
-            .map(|violation| violation.id)
-            .collect();
-        if !expected.is_empty() {
+        // A line covers one cause, so an invariant can need several.
+        let mut count = usize::MAX;
+        while (1..count).contains(&before.outcome.unexpected_violations().count()) {
+            count = before.outcome.unexpected_violations().count();
+            let unexpected = before.outcome.unexpected_violations();
+            let expected: BTreeSet<&str> = unexpected.map(|violation| violation.id).collect();
             before = run_text(&with_expected_violations(&before.source.text, &expected))?;
             let change = |id| Block::text(format!("It expects a violation of {id}."));
             changes.extend(expected.iter().map(change));

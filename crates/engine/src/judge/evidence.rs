@@ -30,8 +30,7 @@ pub(super) fn candidates(summary: &CheckSummary) -> impl Iterator<Item = (&Viola
         })
     });
     summary
-        .violations()
-        .iter()
+        .violations_and_repeats()
         .map(|violation| (violation, Origin::Check))
         .chain(other_exits.map(|exit| match exit.justification {
             None => (&exit.violation, Origin::Exit),
@@ -48,14 +47,36 @@ pub(super) fn exit_of(violation: &Violation) -> Option<(NodeId, ExitReason)> {
 /// The violations and exits that the lines of a scenario expect.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ExpectedFailures {
-    pub(crate) invariants: Vec<String>,
+    pub(crate) lines: Vec<ExpectedViolation>,
     exits: BTreeSet<(Time, (NodeId, ExitReason))>,
 }
 
+/// A line `expect violation`. It covers one cause and its consequences.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ExpectedViolation {
+    pub(crate) invariants: Vec<&'static str>,
+    /// The known bug that the line names instead of an invariant.
+    pub(crate) bug: Option<&'static str>,
+    /// When the line was executed.
+    pub(crate) at: Time,
+}
+
+impl ExpectedViolation {
+    /// Whether `violation` is of the line's invariant, and not an exit after the line.
+    pub(super) fn may_cover(&self, violation: &Violation) -> bool {
+        self.invariants.contains(&violation.id)
+            && (violation.at <= self.at || exit_of(violation).is_none())
+    }
+}
+
 impl ExpectedFailures {
-    /// Whether a line expects the invariant of `violation`. That covers its later symptoms too.
-    pub(super) fn has_violation(&self, violation: &Violation) -> bool {
-        self.invariants.iter().any(|id| id == violation.id)
+    pub(crate) fn invariants(&self) -> impl Iterator<Item = &'static str> {
+        self.lines.iter().flat_map(|line| &line.invariants).copied()
+    }
+
+    /// Whether a line covers `violation`, unless its cause turns out to be another.
+    pub(crate) fn has_violation(&self, violation: &Violation) -> bool {
+        self.lines.iter().any(|line| line.may_cover(violation))
     }
 
     /// Marks one exit as expected. Later exits of the same node are not covered.

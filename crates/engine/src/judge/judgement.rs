@@ -11,6 +11,7 @@ use scenario::{Problem, Span};
 
 use super::causes::describe_causes_of;
 use super::checks::Checks;
+use super::cover;
 use super::doubt::Doubt;
 use super::evidence::{
     ExpectedFailures, FailedLine, Origin, UnacknowledgedRequest, candidates, exit_of,
@@ -27,6 +28,12 @@ pub struct JudgedViolation {
     /// The ids of the known bugs or documented findings behind the violation. Empty for a new failure; `None` before attribution.
     pub causes: Option<Vec<&'static str>>,
     pub(crate) origin: Origin,
+    /// Whether an earlier violation has the same invariant and symptom.
+    pub(super) is_repeat: bool,
+    /// Whether it is a repeat that adds no cause, or has not been attributed.
+    pub(super) is_hidden: bool,
+    /// Whether a line `expect violation` covers it.
+    pub(super) is_covered: bool,
 }
 
 /// The verdict on one run, with its reasons. `Display` prints them.
@@ -78,12 +85,15 @@ impl Judgement {
     ) -> Self {
         // Drop an exit that repeats an earlier one: a process that a supervisor restarts can exit many times for the same reason.
         let mut seen_exits = BTreeSet::new();
-        let violations = candidates(&summary)
-            .filter(|(violation, origin)| {
-                seen_exits.insert((exit_of(violation), expected.has_exit(violation)))
-                    || *origin == Origin::Check
+        let first_repeat = summary.violations().len();
+        let repeats = first_repeat..first_repeat + summary.repeats().len();
+        let mut violations: Vec<_> = candidates(&summary)
+            .enumerate()
+            .filter(|(_, (violation, origin))| {
+                let is_expected = expected.has_exit(violation) || expected.has_violation(violation);
+                seen_exits.insert((exit_of(violation), is_expected)) || *origin == Origin::Check
             })
-            .map(|(violation, origin)| {
+            .map(|(index, (violation, origin))| {
                 let mut exits = summary.process_exits.iter();
                 let exit =
                     exits.find(|exit| origin != Origin::Check && exit.violation == *violation);
@@ -91,9 +101,13 @@ impl Judgement {
                     violation: exit.map_or_else(|| violation.clone(), ProcessExit::for_verdict),
                     causes: None,
                     origin,
+                    is_repeat: repeats.contains(&index),
+                    is_hidden: false,
+                    is_covered: false,
                 }
             })
             .collect();
+        cover::update(&mut violations, &expected);
         Judgement {
             policy,
             violations,
@@ -181,7 +195,9 @@ impl Judgement {
         let is_accepted = |cause: &&str| self.acceptance(cause).is_accepted();
         let covers = |name: &String| signature_covers(name, &signature(&entry.violation));
         match entry.causes.as_deref().unwrap_or_default() {
-            _ if self.policy.expects(&entry.violation, &self.expected) => Status::Expected,
+            _ if entry.is_covered || self.policy.expects_exit(&entry.violation, &self.expected) => {
+                Status::Expected
+            }
             _ if self.policy.accepted_signatures.iter().any(covers) => Status::Accepted,
             causes @ [_, ..] if causes.iter().all(is_accepted) => Status::Accepted,
             _ => Status::Failed,
@@ -225,11 +241,36 @@ impl Judgement {
         self.failures().min_by_key(|entry| entry.violation.at)
     }
 
-    /// The violations that fail the run, or would if they were not expected or accepted.
+    /// The violations that fail the run, or would if they were not expected or accepted. A symptom is listed again only for another cause.
     pub fn violations(&self) -> impl Iterator<Item = &JudgedViolation> {
-        self.violations
-            .iter()
-            .filter(|entry| self.policy.reports(entry.origin))
+        self.violations_and_repeats()
+            .filter(|entry| !entry.is_hidden)
+    }
+
+    /// Like [`Self::violations`], with every repeat of a symptom.
+    #[doc(hidden)]
+    pub fn violations_and_repeats(&self) -> impl Iterator<Item = &JudgedViolation> {
+        (self.violations.iter()).filter(|entry| self.policy.reports(entry.origin))
+    }
+
+    /// The violations that [`Self::attribute`] would find the causes of. Whether one line `expect violation` covers several violations
+    /// depends on their causes, so these come with the failures.
+    #[doc(hidden)]
+    pub fn unattributed(&self, status: Status) -> impl Iterator<Item = &JudgedViolation> {
+        let lines = &self.expected.lines;
+        let is_cover_open = self.violations_and_repeats().count() > 1
+            || lines.iter().any(|line| line.bug.is_some());
+        self.violations_and_repeats().filter(move |entry| {
+            entry.causes.is_none()
+                && (self.status(entry) == status
+                    || status == Status::Failed && entry.is_covered && is_cover_open)
+        })
+    }
+
+    /// Whether the verdict can change with the causes of its violations.
+    #[doc(hidden)]
+    pub fn needs_causes(&self) -> bool {
+        self.unattributed(Status::Failed).next().is_some()
     }
 
     /// The assertions, waits and commands that fail the run.
@@ -349,17 +390,20 @@ impl Judgement {
         find: impl FnOnce(&[Violation]) -> Vec<Vec<&'static str>>,
     ) {
         injected.clone_into(&mut self.injected);
-        let (indexes, selected): (Vec<usize>, Vec<Violation>) = (0..)
-            .zip(&self.violations)
-            .filter(|(_, entry)| entry.causes.is_none() && self.policy.reports(entry.origin))
-            .filter(|(_, entry)| self.status(entry) == status)
-            .map(|(index, entry)| (index, entry.violation.clone()))
-            .unzip();
-        if !selected.is_empty() {
-            for (index, causes) in indexes.into_iter().zip(find(&selected)) {
-                self.violations[index].causes = Some(causes);
-            }
+        let selected = self
+            .unattributed(status)
+            .map(|entry| entry.violation.clone());
+        let selected: Vec<Violation> = selected.collect();
+        if selected.is_empty() {
+            return;
         }
+        let mut entries = self.violations.iter_mut();
+        for (violation, causes) in selected.iter().zip(find(&selected)) {
+            let entry =
+                entries.find(|entry| entry.causes.is_none() && entry.violation == *violation);
+            entry.expect("the selection keeps the order").causes = Some(causes);
+        }
+        cover::update(&mut self.violations, &self.expected);
     }
 
     /// Adds line numbers to all problems, given the source text of the scenario.

@@ -6,6 +6,7 @@
 mod batch;
 mod causes;
 mod checks;
+mod cover;
 mod doubt;
 mod evidence;
 mod judgement;
@@ -20,7 +21,7 @@ pub use causes::{describe_causes, describe_causes_of, explain_exit};
 pub use checks::{CheckResult, Checks, NotChecked};
 pub use doubt::Doubt;
 pub use evidence::UnacknowledgedRequest;
-pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetRequirement};
+pub(crate) use evidence::{ExpectedFailures, ExpectedViolation, FailedLine, UnmetRequirement};
 pub use judgement::{JudgedViolation, Judgement};
 pub use policy::{AcceptedBugs, AddedFaults, Exits, Policy, Status, Transcript, canonical_name};
 pub use result::{Acceptance, KnownBugsHit, ResultCounts, RunResult};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use invariants::known_failures::{KnownFailure, findings};
-use invariants::{CheckSummary, Invariants, Skip, SkipKind, Violation};
+use invariants::{CheckSummary, Skip, SkipKind, Violation};
 use node::ExitReason;
 use records::NodeId;
 use releases::KnownBug;
@@ -234,23 +234,26 @@ impl Policy {
         origin != Origin::PermittedExit || self.exits == Exits::Unexpected
     }
 
-    /// Whether the scenario expects a violation.
-    pub(super) fn expects(&self, violation: &Violation, expected: &ExpectedFailures) -> bool {
-        match exit_of(violation) {
-            Some(exit) => expected.has_exit(violation) || self.permitted_exits.contains(&exit),
-            None => expected.has_violation(violation),
-        }
+    /// Whether a condition of the scenario expects this exit, whatever its cause.
+    pub(super) fn expects_exit(&self, violation: &Violation, expected: &ExpectedFailures) -> bool {
+        let is_permitted = |exit| self.permitted_exits.contains(&exit);
+        expected.has_exit(violation) || exit_of(violation).is_some_and(is_permitted)
     }
 
-    /// The violations so far, each with `true` if it fails the run. An exit can appear twice. Cheap enough to call after every event.
+    /// The violations so far, each with `true` if it fails the run, as far as that is known without its cause. An exit can appear twice.
+    /// Cheap enough to call after every event.
     pub(crate) fn violations<'a>(
         &'a self,
-        invariants: &'a Invariants,
+        summary: &'a CheckSummary,
         expected: &'a ExpectedFailures,
     ) -> impl Iterator<Item = (&'a Violation, bool)> {
-        candidates(invariants.results())
+        candidates(summary)
             .filter(|(_, origin)| self.reports(*origin))
-            .map(|(violation, _)| (violation, !self.expects(violation, expected)))
+            .map(|(violation, _)| {
+                let is_expected =
+                    self.expects_exit(violation, expected) || expected.has_violation(violation);
+                (violation, !is_expected)
+            })
     }
 
     /// Whether a scenario line that did not have its required result fails the whole run.

@@ -2,13 +2,17 @@
 
 use std::collections::BTreeSet;
 
+use config::ProcessRole;
 use determinism::Time;
 use invariants::inspection::Inspection;
+use invariants::logs::{Logs, batch_hash};
 use invariants::{CheckSummary, Invariants};
+use raft_log::batch::Batch;
 use releases::Rules;
-use world::{FaultEffect, World};
+use world::{FaultEffect, Machine, World};
 
 use super::activation::{data_values, snapshot_file};
+use super::expected_bootstrap::latest_snapshot;
 use super::observer::Observer;
 use super::process_views::observed_image;
 use super::rechecks::{Rechecks, digest};
@@ -79,6 +83,12 @@ impl Observer {
                 &readers,
             );
         }
+        invariants.recheck_last_commit(world.now(), |logs, end, hash| {
+            let mut controllers = world
+                .machines()
+                .filter(|machine| machine.has_role(ProcessRole::Controller));
+            controllers.any(|machine| has_batch(machine, logs, end, hash))
+        });
     }
 
     /// Reports the images and snapshots of all running nodes to the invariants. `readers` are the releases that must read the snapshots.
@@ -114,4 +124,18 @@ impl Observer {
             }
         }
     }
+}
+
+/// Whether a machine has the batch with this end offset and this hash, or a snapshot that covers it.
+fn has_batch(machine: &Machine, logs: &Logs, end: i64, hash: u64) -> bool {
+    let is_same = |batch: &Batch| batch_hash(batch) == hash;
+    // The files of a process that does not run can have changed since they were observed.
+    let observed = machine.process().and(logs.replica(machine.id()));
+    let observed = observed.and_then(|log| log.batch_at(end - 1));
+    observed.is_some_and(|stored| is_same(&stored.batch))
+        || latest_snapshot(machine).is_some_and(|id| id.offset >= end)
+        || {
+            let log = super::log_reader::log(machine);
+            log.get(log.index_at(end - 1)).is_some_and(is_same)
+        }
 }

@@ -80,7 +80,7 @@ impl fmt::Display for JournalEntry {
         let Some(node) = self.node_id() else {
             return match &self.what {
                 JournalEvent::Violation(found) => {
-                    write!(f, "VIOLATION of {}: {}", found.id, found.message())
+                    write!(f, "VIOLATION of {}: {}", found.id, found.short_message())
                 }
                 JournalEvent::Acted { text, .. } => write!(f, "command: {text}"),
                 other => write!(f, "{other:?}"),
@@ -152,7 +152,7 @@ impl fmt::Display for JournalEntry {
             }
             JournalEvent::Saw(event) => write_trace_event(f, node, event),
             JournalEvent::Violation(found) => {
-                write!(f, "VIOLATION of {}: {}", found.id, found.message())
+                write!(f, "VIOLATION of {}: {}", found.id, found.short_message())
             }
         }
     }

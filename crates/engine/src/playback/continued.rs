@@ -115,12 +115,11 @@ impl PendingChecks {
         }
         let Executor { run, mut agent, .. } = executor;
         run.check_configs()?;
-        // An invariant reports only its first violation, so an expected violation would mask later ones. Expected exits mask nothing.
-        let expected = &agent.expected.invariants;
+        // The search could not tell its own violations of an invariant from those that the scenario expects. Expected exits mask nothing.
         let masks_later_violations =
-            |violation: &Violation| expected.iter().any(|id| id == violation.id);
+            |violation: &Violation| agent.expected.has_violation(violation);
         let mut judgement = agent.judge(&run, &[]);
-        if judgement.first_failure().is_some() {
+        if judgement.needs_causes() {
             attribute(&mut judgement, run.world().events());
         }
         let blocking_violation = judgement.violations().find(|entry| {

@@ -1,5 +1,6 @@
 //! Handles the scenario lines that expect an invariant violation or a process exit.
 
+use determinism::Time;
 use invariants::{Invariants, Violation};
 use records::NodeId;
 use scenario::action::Nodes;
@@ -8,6 +9,7 @@ use scenario::{Condition, Span};
 
 use super::scenario_agent::ScenarioAgent;
 use super::violation_filter::ViolationFilter;
+use crate::judge::{ExpectedViolation, canonical_name};
 use crate::run::{Run, positive_facts};
 
 impl ScenarioAgent {
@@ -44,23 +46,39 @@ impl ScenarioAgent {
         run: &'a Run,
     ) -> impl Iterator<Item = (&'a Violation, bool)> {
         self.policy
-            .violations(run.observer().invariants(), &self.expected)
+            .violations(run.observer().invariants().results(), &self.expected)
     }
 
     /// Executes `expect violation`. `id` names an invariant, or a known bug, which matches any of the invariants that it violates.
     pub(super) fn expect_violation(&mut self, run: &Run, id: &str, span: &Span) {
         let ids = Invariants::resolve_id(id);
         let is_expected = |violation: &Violation| ids.contains(&violation.id);
+        let mut later = None;
         if !self.violations(run).any(|(found, _)| is_expected(found)) {
-            let message = format!("expected a violation of {id}; there was none");
-            self.fail(run, span, &message);
-        }
-        for exit in run.observer().invariants().process_exits() {
-            if is_expected(&exit.violation) {
-                self.expected.add_exit(&exit.violation);
+            // The verdict includes what a start that is under way will show, so the line can expect that.
+            later = run.summary_after_starts();
+            let shows_it = |summary| {
+                let mut found = self.policy.violations(summary, &self.expected);
+                found.any(|(found, _)| is_expected(found))
+            };
+            if !later.as_ref().is_some_and(shows_it) {
+                let message = format!("expected a violation of {id}; there was none");
+                self.fail(run, span, &message);
             }
         }
-        let ids = ids.into_iter().map(str::to_owned);
-        self.expected.invariants.extend(ids);
+        let summary = later
+            .as_ref()
+            .unwrap_or(run.observer().invariants().results());
+        let seen = self.policy.violations(summary, &self.expected);
+        let times = seen
+            .filter(|(found, _)| is_expected(found))
+            .map(|(found, _)| found.at);
+        let at = times.fold(run.now(), Time::max);
+        self.expected.lines.push(ExpectedViolation {
+            // On jars, a bug is often not confirmed.
+            bug: canonical_name(id).filter(|_| !run.has_used_jars()),
+            invariants: ids,
+            at,
+        });
     }
 }

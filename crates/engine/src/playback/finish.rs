@@ -1,5 +1,6 @@
 //! Finishes a scenario: resolves pending commands, compares the output with the transcript, and builds the outcome.
 
+use invariants::CheckSummary;
 use scenario::document::{Scenario, Statement};
 use scenario::secrets::output_without_secrets;
 use scenario::{Problem, Span};
@@ -7,7 +8,7 @@ use world::Machine;
 
 use super::executor::Options;
 use super::outcome::{FinalNodeState, Mismatch, ScenarioOutcome};
-use super::pitfalls::{bootstrap_warning, coverage_warnings, unfinished_start_warning};
+use super::pitfalls::{bootstrap_warning, coverage_warnings, storm_warning};
 use super::real_output::{self, matches_line_by_line};
 use super::requirements::IneffectiveCommand;
 use super::scenario_agent::ScenarioAgent;
@@ -47,11 +48,22 @@ impl ScenarioAgent {
 
     /// Judges the run so far. `ineffective` lists the commands that were refused or had no effect.
     pub(super) fn judge(&self, run: &Run, ineffective: &[IneffectiveCommand]) -> Judgement {
-        let mut judgement = Judgement::with_expected_failures(
-            run.check_summary(),
-            self.policy.clone(),
-            self.expected.clone(),
-        );
+        self.judge_summary(run.check_summary(), ineffective)
+    }
+
+    /// Like [`Self::judge`], for a run that ends here. The starts that are under way end first.
+    pub(super) fn judge_end(&self, run: &Run, ineffective: &[IneffectiveCommand]) -> Judgement {
+        let summary = run.summary_after_starts();
+        self.judge_summary(summary.unwrap_or_else(|| run.check_summary()), ineffective)
+    }
+
+    fn judge_summary(
+        &self,
+        summary: CheckSummary,
+        ineffective: &[IneffectiveCommand],
+    ) -> Judgement {
+        let mut judgement =
+            Judgement::with_expected_failures(summary, self.policy.clone(), self.expected.clone());
         judgement.failed_lines = self.requirements.failed_lines(&self.failures, ineffective);
         judgement
             .unacknowledged
@@ -77,7 +89,14 @@ impl ScenarioAgent {
         if options.has_no_overrides() && scenario.has_transcript() {
             mismatches = find_mismatches(scenario, &output.printed, &run);
         }
-        let mut judgement = self.judge(&run, &ineffective);
+        if run.has_real_node() {
+            run.end_starts();
+        }
+        let summary = &run.check_summary();
+        let last_summary = run
+            .summary_after_starts()
+            .unwrap_or_else(|| summary.clone());
+        let mut judgement = self.judge_summary(last_summary, &ineffective);
         for mismatch in &mismatches {
             let problem = output_mismatch(&mismatch.span, &mismatch.printed);
             judgement.mismatches.push(problem);
@@ -85,16 +104,16 @@ impl ScenarioAgent {
         let mut warnings = self.warnings;
         warnings.extend(coverage_warnings(scenario, &run));
         warnings.extend(bootstrap_warning(scenario, &run));
-        warnings.extend(unfinished_start_warning(&run));
+        warnings.extend(storm_warning(judgement.check_summary()));
         warnings
             .extend(stop_warnings(&judgement.checks()).map(|message| Problem::new(0..0, message)));
         judgement.warnings.clone_from(&warnings);
         warnings.extend(logged_faults(&judgement));
         let recorded = self.recorder.map(|recorder| recorder.finish());
         let (changes, mut steps) = recorded.unwrap_or_default();
-        let summary = judgement.check_summary();
         let (hash, hash_with_files) = (run.hash_with(summary), run.hash_with_files(summary));
-        run.observer_mut().record_final_violations(summary);
+        run.observer_mut()
+            .record_final_violations(judgement.check_summary());
         if let Some(&last) = steps.last() {
             steps.resize(run.observer().journal().len(), last);
         }
@@ -113,13 +132,14 @@ impl ScenarioAgent {
                 .violations()
                 .map(|entry| entry.violation.clone())
                 .collect(),
-            expected_violations: self.expected.invariants,
+            expected_violations: self.expected.invariants().map(str::to_owned).collect(),
             judgement,
             activations: observer.activations().to_vec(),
             hash,
             hash_with_files,
             events_hash: run.world().hash(),
             bootstrap: observer.bootstrap_outcome().clone(),
+            is_uniformly_formatted: observer.is_uniformly_formatted(),
             events: run.world().events(),
             simulated: run.now(),
             final_states: final_states(&run),

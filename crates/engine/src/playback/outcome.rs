@@ -49,6 +49,8 @@ pub struct ScenarioOutcome {
     pub hash_with_files: u64,
     /// How the committed bootstrap records compare with those that the storage tool wrote, and which nodes exited.
     pub bootstrap: crate::observer::BootstrapOutcome,
+    /// Whether all controllers were formatted with the same feature levels and SCRAM users.
+    pub is_uniformly_formatted: bool,
     pub events: u64, // The number of simulator events.
     /// The simulated time at the end of the run.
     pub simulated: Time,

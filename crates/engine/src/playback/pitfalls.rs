@@ -2,6 +2,7 @@
 
 use config::ProcessRole;
 use image::parts::configs::TOPIC;
+use invariants::{CheckSummary, Skip};
 use records::NodeId;
 use releases::topic_configs::TopicConfig;
 use releases::{Release, is_known_key};
@@ -216,7 +217,7 @@ fn trimmed_log_warning(run: &Run, fact: &Fact) -> Option<String> {
     ))
 }
 
-/// Lists how the bootstrap records of a release with modified rules differ from the storage tool's. BOOT-4 names only the first lost one.
+/// Lists how the bootstrap records of a release with modified rules differ from the storage tool's.
 pub(super) fn bootstrap_warning(scenario: &Scenario, run: &Run) -> Option<Problem> {
     let mut machines = run.machines();
     let mut activations = run.observer().activations().iter();
@@ -232,15 +233,14 @@ pub(super) fn bootstrap_warning(scenario: &Scenario, run: &Run) -> Option<Proble
     (is_modified && !differences.is_empty()).then(|| Problem::new(span, message))
 }
 
-/// A process that would exit as soon as it runs has not done so yet.
-pub(super) fn unfinished_start_warning(run: &Run) -> Option<Problem> {
-    let mut machines = run.machines();
-    let id = machines
-        .find(|machine| machine.is_starting(run.now()))?
-        .id();
-    let message =
-        format!("node {id} is still starting at the end, so nothing shows that it can run");
-    Some(Problem::new(0..0, message).with_suggestion("end with `run until stable`"))
+/// A worse network must not look like a cure for an election storm.
+pub(super) fn storm_warning(summary: &CheckSummary) -> Option<Problem> {
+    let skip = summary.skipped.get(&Skip::SlowElections)?;
+    let reason = skip.reason().trim_end_matches('.');
+    Some(Problem::new(
+        0..0,
+        format!("LIVE-6 cannot judge the elections. {reason}"),
+    ))
 }
 
 /// Warns at the first condition about partitions if Kafka would fence a broker that this run leaves unfenced.

@@ -158,7 +158,7 @@ impl<'l, 's> Session<'l, 's> {
     pub fn judge(&self) -> Judgement {
         let (mut run, mut agent) = (self.executor.run.clone(), self.executor.agent.clone());
         let ineffective = agent.finish_pending_commands(&mut run);
-        agent.judge(&run, &ineffective)
+        agent.judge_end(&run, &ineffective)
     }
 
     /// Adds a comment to the text, after a blank line.

@@ -170,7 +170,11 @@ impl Trial {
 
     /// Judges the executed part of the scenario. Each call compares the state of every process once more.
     pub fn judge(&self) -> Judgement {
-        self.agent.judge(&self.run, &[])
+        if self.is_complete {
+            self.agent.judge_end(&self.run, &[])
+        } else {
+            self.agent.judge(&self.run, &[])
+        }
     }
 
     /// The commands and expectations that failed before the run ended.

@@ -6,17 +6,16 @@ use node::NodeView;
 use raft::Role;
 use records::NodeId;
 use scenario::action::{Action, ClientAction};
-use world::{Direction, DiskState, Machine};
+use world::DiskState;
 
+use super::impairment::Impairment;
 use super::liveness::ZERO_CHECKPOINT_PRECONDITIONS;
 use super::measurements::{Mark, Measurements};
 use super::{Run, fetch_hold_ms};
 
-/// A link or a sync that can take longer than this is a fault, also if the environment declares it.
-const LONGEST_USUAL_LINK: Time = Time::from_millis(10);
-const LONGEST_USUAL_SYNC: Time = Time::from_millis(25);
-/// The first flush after a start syncs every segment, which blocks a node for seconds if it has hundreds.
-const LONGEST_USUAL_FLUSH: Time = Time::from_secs(1);
+/// With links and syncs up to these times, `writable` changes only together with the journal.
+const LONGEST_LAN_LINK: Time = Time::from_millis(10);
+const LONGEST_LAN_SYNC: Time = Time::from_millis(25);
 /// What a fetch can take beyond the time for which the leader holds it.
 const FETCH_MARGIN_MS: i32 = 50;
 const SHORTEST_USUAL_ELECTION_MS: i32 = 50;
@@ -102,7 +101,7 @@ impl Run {
             let is_writable = self.is_writable_now();
             self.availability
                 .set_writable(is_writable, self.world.now());
-            self.availability.needs_every_event = !is_writable || self.has_fault_in_force();
+            self.availability.needs_every_event = !is_writable || self.is_disturbed();
         }
     }
 
@@ -152,7 +151,8 @@ impl Run {
     }
 
     fn on_election(&mut self, node: NodeId, setting: Option<&str>) {
-        let (now, has_fault) = (self.world.now(), self.has_fault_in_force());
+        let (now, impairment) = (self.world.now(), self.impairment_of_quorum());
+        let has_fault = impairment == Impairment::Fault;
         let mishaps = self
             .machines()
             .map(|machine| machine.disk().errors() + u64::from(machine.process().is_none()));
@@ -162,6 +162,9 @@ impl Run {
             availability.undisturbed.clear();
         }
         availability.undisturbed.extend((!has_fault).then_some(now));
+        if impairment == Impairment::Slow {
+            availability.last_slow = Some(now);
+        }
         if self.spec.is_strict {
             // Such a leader gets no valid fetch, and resigns.
             if self.offers_zero_checkpoint() {
@@ -171,6 +174,7 @@ impl Run {
             }
             let elections = Elections {
                 undisturbed: &self.availability.undisturbed,
+                last_slow: self.availability.last_slow,
                 setting,
             };
             self.observer
@@ -178,25 +182,19 @@ impl Run {
         }
     }
 
-    fn has_fault_in_force(&self) -> bool {
-        let (environment, network) = (self.world.environment(), self.world.network());
-        let now = self.world.now();
-        let is_impaired = |machine: &Machine| {
-            machine.is_paused()
-                || machine.threads_paused_until() > now
-                || machine.clock_behind_until() > now
-                || machine.disk().disk_state() != DiskState::Healthy
-                || machine.is_busy(now + LONGEST_USUAL_FLUSH)
-                || !machine.wall_clock().is_drift_free()
-        };
-        let is_controller = |id: &NodeId| self.has_role(*id, config::ProcessRole::Controller);
-        let ids = || self.spec.zones.keys().copied().filter(is_controller);
-        let mut between_zones = ids().flat_map(|from| ids().map(move |to| Direction { from, to }));
-        !network.is_healthy()
-            || environment.link().1 > LONGEST_USUAL_LINK
-            || environment.sync().1 > LONGEST_USUAL_SYNC
-            || self.machines().any(is_impaired)
-            || between_zones.any(|link| network.shortest_delay(link) > LONGEST_USUAL_LINK)
+    /// Whether anything is in force that can make `writable` change without an entry in the journal.
+    fn is_disturbed(&self) -> bool {
+        let mut disks = self.machines().map(|machine| machine.disk().disk_state());
+        let (link, sync) = (
+            self.world.environment().link().1,
+            self.world.environment().sync().1,
+        );
+        !self.world.network().is_healthy()
+            || !self.spec.zones.is_empty()
+            || link > LONGEST_LAN_LINK
+            || sync > LONGEST_LAN_SYNC
+            || disks.any(|state| state != DiskState::Healthy)
+            || self.impairment_of_quorum() != Impairment::None
     }
 
     /// Describes a timeout of a voter that expires while an idle leader holds its fetch, or an address of a voter that leads nowhere.

@@ -174,6 +174,10 @@ impl Run {
                         .record_precondition(now, Precondition::ClearedElr);
                 }
             }
+            if self.is_impossible(condition) {
+                self.observer
+                    .record_precondition(now, Precondition::ImpossibleWait);
+            }
             for precondition in self.preconditions_of_processes() {
                 self.observer.record_precondition(now, precondition);
             }
@@ -374,16 +378,6 @@ impl Run {
         use Fact::{NonVoter, NonVoters, Voter, VoterAt, Voters};
         let awaits = |predicate: fn(&Fact) -> bool| facts_of(condition).any(predicate);
         // Shrinking a scenario can remove a start or a write. The resulting timeouts must not be classified as real stalls.
-        let needs_stopped_node = |fact: &Fact| match fact {
-            Fact::CaughtUp(nodes) | Fact::Unfenced(nodes) => {
-                !self.holds(&Fact::Running(nodes.clone()).into())
-            }
-            _ => false,
-        };
-        let needs_new_records = |fact: &Fact| match fact {
-            Fact::Committed(count, _) => !self.holds(&Fact::Committed(*count, None).into()),
-            _ => false,
-        };
         if let Some(reason) = self.recent_exit() {
             Breach::ProcessExits { reason, unmet }
         } else if self
@@ -395,10 +389,10 @@ impl Run {
             Breach::NoActiveController { unmet }
         } else if !self.holds(&Fact::Ready.into()) {
             Breach::NoVersionCommitted { unmet }
-        } else if facts_of(condition).any(needs_stopped_node) {
+        } else if self.needs_stopped_node(condition) {
             Breach::NodeStopped { unmet }
         } else if awaits(|fact| matches!(fact, Fact::CaughtUp(_)))
-            && !facts_of(condition).any(needs_new_records)
+            && !self.needs_new_records(condition)
         {
             Breach::NodeBehind { unmet }
         } else if awaits(|fact| {
@@ -413,6 +407,34 @@ impl Run {
         } else {
             Breach::NoProgress { unmet }
         }
+    }
+
+    fn needs_stopped_node(&self, condition: &Condition) -> bool {
+        facts_of(condition).any(|fact| match fact {
+            Fact::CaughtUp(nodes) | Fact::Unfenced(nodes) => {
+                !self.holds(&Fact::Running(nodes.clone()).into())
+            }
+            _ => false,
+        })
+    }
+
+    fn needs_new_records(&self, condition: &Condition) -> bool {
+        facts_of(condition).any(|fact| match fact {
+            Fact::Committed(count, _) => !self.holds(&Fact::Committed(*count, None).into()),
+            _ => false,
+        })
+    }
+
+    /// See [`Precondition::ImpossibleWait`]. The majority is that of any voter set which some controller knows, or knew last.
+    fn is_impossible(&self, condition: &Condition) -> bool {
+        let has_majority = |node: NodeView<'_>| {
+            let running = node.voters().voter_keys().filter(|key| self.is_up(key.id));
+            running.count() > node.voters().len() / 2
+        };
+        self.recent_exit().is_none()
+            && (self.needs_stopped_node(condition)
+                || self.active().is_some() && self.needs_new_records(condition)
+                || !self.last_processes().any(has_majority))
     }
 
     fn recent_exit(&self) -> Option<ExitReason> {

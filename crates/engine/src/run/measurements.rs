@@ -42,6 +42,8 @@ pub(super) struct Availability {
     pub(super) elected_at: Time,
     /// When the latest leaders since the last fault or operation were elected.
     pub(super) undisturbed: Vec<Time>,
+    /// The last election at which a link or a disk was slower than a cluster must tolerate.
+    pub(super) last_slow: Option<Time>,
     /// The disk errors and the processes that were down at the last of these.
     pub(super) mishaps: u64,
     pub(super) mark: Mark,

@@ -23,6 +23,7 @@ mod effects;
 mod environment;
 mod event_stats;
 mod facts;
+mod impairment;
 mod liveness;
 mod measurements;
 mod modelled_keys;

@@ -36,14 +36,20 @@ impl Invariants {
     /// explanations.
     fn unexplained(&self, now: Time, node: NodeId) -> impl Iterator<Item = &Violation> {
         let summary = &self.reports.summary;
-        summary.violations().iter().filter(move |violation| {
-            (violation.at, violation.node) == (now, Some(node))
-                && (self.strict.is_some() || self.has_skipped(Skip::RealNode))
-                && summary
-                    .explanations
-                    .iter()
-                    .all(|(old, _)| old != *violation)
-        })
+        let repeats = summary.repeats().iter().rev();
+        let repeats = repeats.take_while(move |repeat| repeat.at == now);
+        summary
+            .violations()
+            .iter()
+            .chain(repeats)
+            .filter(move |violation| {
+                (violation.at, violation.node) == (now, Some(node))
+                    && (self.strict.is_some() || self.has_skipped(Skip::RealNode))
+                    && summary
+                        .explanations
+                        .iter()
+                        .all(|(old, _)| old != *violation)
+            })
     }
 
     /// Explains the violations that a check of `node` has just found. `checked` is called only if there is one.

@@ -96,17 +96,16 @@ impl Invariants {
     /// Records the mechanism of each new violation, for its moment only, except that lost records stay lost.
     #[inline]
     pub(super) fn record_mechanisms<'a>(&mut self, checked: impl FnOnce() -> Checked<'a>) {
-        if self.reports.unexamined == 0 {
+        if self.reports.unexamined.is_empty() {
             return;
         }
         let checked = &checked();
-        let violations = self.reports.summary.violations();
-        let first = violations.len() - std::mem::take(&mut self.reports.unexamined);
-        let mut new_violations = violations[first..].iter();
+        let violations = std::mem::take(&mut self.reports.unexamined);
+        let mut new_violations = violations.iter();
         let first_loss = new_violations
             .find(|violation| self.findings.is_of_erased_majority(&self.logs, violation));
         let first_loss = first_loss.map(|violation| violation.at);
-        let mechanisms = violations[first..].iter().filter_map(|violation| {
+        let mechanisms = violations.iter().filter_map(|violation| {
             let release = violation
                 .node
                 .and_then(|node| self.mechanisms.release_of(node));

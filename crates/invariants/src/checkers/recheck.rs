@@ -15,13 +15,16 @@ use crate::conformance::audit;
 use crate::conformance::image_ladder::{
     ImagesMatchLog, StableStateIsCommitted, TransactionsAreHidden,
 };
+use crate::content::batch_hash;
 use crate::coverage::Coverage;
 use crate::fact::Fact;
 use crate::inspection::LogFiles;
 use crate::invariant::{Check, Checker};
+use crate::logs::Logs;
 use crate::mechanisms::Checked;
 use crate::metadata::Metadata;
 use crate::observation::{Observation, Observed, ObservedImage};
+use crate::promise::committed_is_kept::CommittedIsKept;
 use crate::skip::{Skip, Subject};
 
 /// Every run begins with the initial snapshot, so auditing a larger one unasked would slow down rehearsals.
@@ -45,6 +48,32 @@ impl Invariants {
             now,
             node,
             excuse: None,
+        }
+    }
+
+    /// LOG-1: a committed record that no controller has is lost, whether or not a leader is there to show it. `is_stored` says if some
+    /// controller has the batch with this end offset and this hash.
+    #[doc(hidden)]
+    pub fn recheck_last_commit(&mut self, now: Time, is_stored: impl Fn(&Logs, i64, u64) -> bool) {
+        let summary = &self.reports.summary;
+        let mut violations = summary.violations().iter();
+        if self.strict.is_none()
+            || violations.any(|found| found.breach.symptom().is_of_lost_records())
+        {
+            return;
+        }
+        if let Some(last) = self.logs.committed().last() {
+            if !is_stored(&self.logs, last.next_offset(), batch_hash(last)) {
+                let offset = last.last_offset();
+                let breach = Breach::CommittedNowhere { offset };
+                self.reports.add(now, None, CommittedIsKept::CHECK, breach);
+                self.record_mechanisms(|| Checked::Other);
+            }
+        } else if let Some((end, hash)) = self.previous_commit
+            && self.earlier_has_confirmed
+            && !is_stored(&self.logs, end, hash)
+        {
+            self.skip_from(now, Skip::ChangedFiles, Subject::RecordsBefore(end));
         }
     }
 }
@@ -74,8 +103,7 @@ impl Recheck<'_> {
                     files,
                 }),
             );
-            self.invariants
-                .explain(self.now, self.node, || Checked::Epochs(process));
+            self.explain(|| Checked::Epochs(process));
         }
     }
 
@@ -103,6 +131,7 @@ impl Recheck<'_> {
     pub fn features(&mut self, offset: i64, levels: &BTreeMap<String, i16>) {
         let checker = self.invariants.checkers.reported_features.checker.clone();
         self.observe(checker, Observed::features_reported(Some(offset), levels));
+        self.explain(|| Checked::Other);
     }
 
     /// SNAP-3, TXN-1, BOOT-2 or BRK-1: compares an image with the replays. `variant` says whose it is.
@@ -123,8 +152,7 @@ impl Recheck<'_> {
         self.observe(TransactionsAreHidden::default(), what);
         self.observe(self.invariants.checkers.broker_image.checker.clone(), what);
         let used = std::mem::replace(&mut self.invariants.logs.replays, replays);
-        self.invariants
-            .explain(self.now, node, || Checked::of_observed(what));
+        self.explain(|| Checked::of_observed(what));
         for (skip, subject) in used.skipped {
             self.invariants.skip_once(self.now, skip, subject);
         }
@@ -133,8 +161,7 @@ impl Recheck<'_> {
     /// SNAP-3: compares the loader's image with the reference model.
     pub fn audit_image(&mut self, view: &ObservedImage<'_>) {
         self.audit(view.offset, view.hash, |state| audit::of_image(state, view));
-        self.invariants
-            .explain(self.now, self.node, || Checked::Image(*view));
+        self.explain(|| Checked::Image(*view));
     }
 
     /// SNAP-3: compares the snapshot that ends at `end` with the reference model, as each of `readers` loads its encoded records.
@@ -151,8 +178,7 @@ impl Recheck<'_> {
         self.audit(end - 1, digest.value(), |state| {
             audit::of_snapshot(state, end, values, readers())
         });
-        self.invariants
-            .explain(self.now, self.node, || Checked::of_encoded(end, values));
+        self.explain(|| Checked::of_encoded(end, values));
     }
 
     /// Passes the model's state at `offset` to `compare`, unless content with this `hash` was compared with that state before.
@@ -203,6 +229,12 @@ impl Recheck<'_> {
         } else {
             self.report(check, breach);
         }
+    }
+
+    /// Looks for the mechanisms of the violations that were just found.
+    fn explain<'c>(&mut self, checked: impl Fn() -> Checked<'c>) {
+        self.invariants.record_mechanisms(&checked);
+        self.invariants.explain(self.now, self.node, checked);
     }
 
     /// Records that a check leaves out the node.

@@ -82,25 +82,25 @@ impl Entries {
         })
     }
 
-    /// The first key that `is_compared` accepts and in which `actual` differs, and the description of the difference.
+    /// The keys that `is_compared` accepts and in which `actual` differs, and the description of the first; `None` if there is none.
     pub(super) fn difference(
         &self,
         Entries(actual): &Entries,
         mut is_compared: impl FnMut(&Key) -> bool,
-    ) -> Option<(Key, String)> {
-        let mut missing = self.0.keys().filter(|key| !actual.contains_key(key));
-        if let Some(key) = missing.find(|key| is_compared(key)) {
-            return Some((key.clone(), format!("{key} is missing")));
-        }
-        let mut others = actual
+    ) -> Option<(Vec<Key>, String)> {
+        let missing = self.0.keys().filter(|key| !actual.contains_key(key));
+        let others = actual
             .iter()
-            .filter(|(key, hash)| self.0.get(key) != Some(hash));
-        let (key, _) = others.find(|(key, _)| is_compared(key))?;
-        let text = match self.0.get(key) {
-            Some(_) => format!("{key} has another value"),
-            None => format!("{key} should not exist"),
+            .filter_map(|(key, hash)| (self.0.get(key) != Some(hash)).then_some(key));
+        let keys = missing.chain(others).filter(|key| is_compared(key));
+        let keys: Vec<Key> = keys.cloned().collect();
+        let key = keys.first()?;
+        let text = match (self.0.get(key), actual.get(key)) {
+            (_, None) => format!("{key} is missing"),
+            (Some(_), _) => format!("{key} has another value"),
+            (None, _) => format!("{key} should not exist"),
         };
-        Some((key.clone(), text))
+        Some((keys, text))
     }
 }
 

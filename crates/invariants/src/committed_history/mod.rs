@@ -28,14 +28,11 @@ use crate::content::CommittedBatch;
 use crate::entries::Key;
 use crate::metadata::levels_of;
 use crate::observation::{Observed, ObservedImage};
-use crate::record_difference::{DifferingRecord, describe, differing_records};
+use crate::record_difference::{DifferingRecord, describe, differing_records, other_keys};
 use crate::shared_batches::SharedBatches;
 use crate::skip::{Skip, Subject};
 use crate::unhashed::Unhashed;
 use crate::unknown_keys::{Reader, UnknownKeys};
-
-/// Only the first violation of an invariant is reported, so later differences of modelled nodes need no description.
-const MAX_DESCRIPTIONS: usize = 16;
 
 /// The result of comparing an image or a snapshot with the replays.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -287,14 +284,13 @@ impl CommittedHistory {
         } else {
             Breach::ImageDiffers { offset }
         };
-        ReplayResult::Differs(
-            match describe(&known, &|id| self.topic_name(input.committed, id)) {
-                Some(difference) if self.has_real_nodes && !is_broker => {
-                    Breach::RecordDiffers { offset, difference }
-                }
-                difference => breach.with_difference(difference),
-            },
-        )
+        let breach = match describe(&known, &|id| self.topic_name(input.committed, id)) {
+            Some(difference) if self.has_real_nodes && !is_broker => {
+                Breach::RecordDiffers { offset, difference }
+            }
+            difference => breach.with_difference(difference),
+        };
+        ReplayResult::Differs(breach.with_others("wrong", other_keys(&known)))
     }
 
     /// The name that the committed metadata give to a topic, even if it has been deleted since.
@@ -307,15 +303,14 @@ impl CommittedHistory {
         })
     }
 
-    /// Adds the name of the topic of `key`, which has only its id.
-    fn with_topic(&self, breach: Breach, key: &Key, input: ReplayInput<'_>) -> ReplayResult {
-        let name = match key {
+    /// Adds the name of the topic of the first key, which has only its id, and the other keys.
+    fn with_keys(&self, breach: Breach, keys: &[Key], input: ReplayInput<'_>) -> ReplayResult {
+        let name = match &keys[0] {
             Key::Topic(id) | Key::Partition(id, _) => self.topic_name(input.committed, *id),
             _ => None,
         };
-        ReplayResult::Differs(
-            breach.with_difference(name.map(|name| format!("the topic is {name}"))),
-        )
+        let breach = breach.with_difference(name.map(|name| format!("the topic is {name}")));
+        ReplayResult::Differs(breach.with_others("wrong", keys[1..].iter()))
     }
 
     /// Whether the log determines the value of `key` for `reader`. If not, the key is listed in `skipped`.
@@ -334,14 +329,7 @@ impl CommittedHistory {
         hash: u64,
     ) -> Arc<[DifferingRecord]> {
         let key = hash.wrapping_sub(view.hash);
-        let is_needed = self.differing_records.len() < MAX_DESCRIPTIONS
-            || self.has_real_nodes
-            || self.is_inexact
-            || self.start > 0;
-        let replay = self.by_release.get(view.rules.release.name());
-        let Some(replay) =
-            replay.filter(|_| is_needed || self.differing_records.contains_key(&key))
-        else {
+        let Some(replay) = self.by_release.get(view.rules.release.name()) else {
             return Arc::default();
         };
         let search = || {
@@ -379,10 +367,10 @@ impl CommittedHistory {
             let supported = releases::SupportedConfigs::from_rules(view.rules);
             let expected = Entries::of_reference(expected.stable());
             let actual = Entries::of_image(view.image);
-            if let Some((key, difference)) =
+            if let Some((keys, difference)) =
                 expected.difference(&actual, |key| !key.is_dropped_by(supported))
             {
-                return self.with_topic(Breach::ReplayDiffers { offset, difference }, &key, input);
+                return self.with_keys(Breach::ReplayDiffers { offset, difference }, &keys, input);
             }
             self.dropped_sums.insert((release.name(), sum));
         }
@@ -428,8 +416,8 @@ impl CommittedHistory {
         };
         let is_known = |key: &Key| self.is_known(input, key, &reader);
         match expected.difference(&Entries::of_snapshot(records), is_known) {
-            Some((key, difference)) => {
-                self.with_topic(Breach::SnapshotDiffers { end, difference }, &key, input)
+            Some((keys, difference)) => {
+                self.with_keys(Breach::SnapshotDiffers { end, difference }, &keys, input)
             }
             None => ReplayResult::Equal,
         }

@@ -16,6 +16,7 @@ pub(super) const DIVERGED_METADATA: &[Symptom] =
 pub(super) const LOST_RECORDS: &[Symptom] = &[
     CommittedTruncated,
     CommittedMissing,
+    CommittedNowhere,
     CommittedReplaced,
     LeaderIncomplete,
     MajorityLost,

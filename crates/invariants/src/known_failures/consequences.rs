@@ -52,8 +52,18 @@ impl Symptom {
         } else if self.is_among(WRONG_PARTITION) {
             later.is_among(WRONG_PARTITION) || later == NoProgress
         } else {
-            self.is_among(BROKEN_QUORUM)
+            self.breaks_quorum()
         }
+    }
+
+    /// Whether the replicas disagree on the log, the leader or the voters, from which any failure on any node can follow.
+    #[doc(hidden)]
+    pub fn breaks_quorum(self) -> bool {
+        self.is_among(BROKEN_QUORUM)
+    }
+
+    pub(crate) fn is_of_lost_records(self) -> bool {
+        LOST_RECORDS.contains(&self)
     }
 
     pub(super) fn is_among(self, groups: &[&[Symptom]]) -> bool {

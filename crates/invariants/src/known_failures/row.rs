@@ -70,6 +70,8 @@ pub enum Precondition {
     ElectionEndsRecovery,
     /// A process has refused to start, or the storage tool has found a directory formatted, while its `bootstrap.checkpoint` had no records.
     EmptyLegacyFile,
+    /// A wait has ended that no cluster could fulfil: it needs records that nobody has written, or nodes that commands have stopped.
+    ImpossibleWait,
 
     // The remaining ones are mechanisms: each is observed on the node that fails, for that failure.
     /// The process has exited while it had to replay a record with a metadata.version that is too old for it.

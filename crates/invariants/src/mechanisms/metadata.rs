@@ -18,7 +18,7 @@ use crate::explanation::Explanation;
 use crate::logs::Logs;
 use crate::record_difference::{DifferingRecord, differing_records};
 
-/// Limits the memory of a long run. Only the first violation of each kind is reported, so early triggers matter most.
+/// Limits the memory of a long run. The violation that a later trigger causes is attributed by reruns.
 const MAX_TRIGGERS: usize = 256;
 
 /// What raft has delivered to the listeners, as far as it can trigger a bug.

@@ -1,5 +1,7 @@
 //! BOOT-4: what `kafka-storage format` has written reaches the log.
 
+use std::collections::BTreeSet;
+
 use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::{Check, Fact, Promise};
@@ -40,25 +42,34 @@ pub(super) fn check_files(
         let mut written = bootstrap.written.iter();
         written.all(|written| written.record != record.record)
     };
-    if let Some(record) = file.into_iter().flatten().find(is_missing) {
-        let subject = super::describe(&record.record);
-        return Err(Breach::FormattedRecordLost { subject, offset });
-    }
+    let lost = file.into_iter().flatten().filter(is_missing);
+    let mut lost = lost.map(|record| super::describe(&record.record));
     // Once a bootstrap is committed, the files of the other controllers have no further use.
-    match omitted_user(bootstrap) {
-        Some(user) if !cx.logs.has_metadata_version() => Err(Breach::FormattedUserLost {
-            subject: format!("SCRAM user {user}"),
+    let users = (!cx.logs.has_metadata_version()).then(|| omitted_users(bootstrap));
+    let mut users = users.into_iter().flatten();
+    let (first, breach): (_, fn(_, _) -> _) = match lost.next() {
+        None => (users.next(), |subject, offset| Breach::FormattedUserLost {
+            subject,
             offset,
         }),
-        _ => Ok(()),
-    }
+        first => (first, |subject, offset| Breach::FormattedRecordLost {
+            subject,
+            offset,
+        }),
+    };
+    let Some(subject) = first else {
+        return Ok(());
+    };
+    let mut others: BTreeSet<String> = lost.chain(users).collect();
+    others.remove(&subject);
+    Err(breach(subject, offset).with_others("lost", others.into_iter()))
 }
 
-/// A user that only other controllers were formatted with. Their feature levels do not count: they differ by default between the
+/// The users that only other controllers were formatted with. Their feature levels do not count: they differ by default between the
 /// tools of two releases, and a cluster can have only one of them.
-fn omitted_user(bootstrap: Bootstrap<'_>) -> Option<&String> {
-    missing(bootstrap.of_other_controllers, bootstrap.written).find_map(|record| match record {
-        MetadataRecord::UserScramCredential(user) => Some(&user.name),
+fn omitted_users(bootstrap: Bootstrap<'_>) -> impl Iterator<Item = String> {
+    missing(bootstrap.of_other_controllers, bootstrap.written).filter_map(|record| match record {
+        MetadataRecord::UserScramCredential(user) => Some(format!("SCRAM user {}", user.name)),
         _ => None,
     })
 }

@@ -54,7 +54,8 @@ enum Comparison {
     Equal,
     /// Only the feature levels differ, and a command has removed the files.
     DefaultLevels,
-    Lost(String),
+    /// The first lost record, and the others.
+    Lost(String, Vec<String>),
     Added(String),
 }
 
@@ -87,8 +88,9 @@ impl Promise for BootstrapMatchesFormat {
                 self.uncommitted.retain(|other, _| *other > epoch);
                 cx.coverage.mark_if(result.is_some());
                 match result {
-                    Some(Comparison::Lost(subject)) => {
-                        Err(Breach::FormatNotCommitted { subject, offset })
+                    Some(Comparison::Lost(subject, others)) => {
+                        let breach = Breach::FormatNotCommitted { subject, offset };
+                        Err(breach.with_others("lost", others.iter()))
                     }
                     Some(Comparison::Added(subject)) => {
                         Err(Breach::NeverFormatted { subject, offset })
@@ -121,7 +123,10 @@ fn compare(bootstrap: Bootstrap<'_>) -> Option<Comparison> {
         _ if format.is_edited && !lost.clone().any(|record| is_user(&record)) => {
             Comparison::DefaultLevels
         }
-        (Some(record), _) => Comparison::Lost(describe(record)),
+        (Some(record), _) => {
+            let others = lost.filter(|other| *other != record).map(describe);
+            Comparison::Lost(describe(record), others.collect())
+        }
         (None, Some(record)) => Comparison::Added(describe(record)),
     })
 }
@@ -156,6 +161,6 @@ mod tests {
         };
         assert!(matches!(result(&records[..1]), Some(Comparison::Equal)));
         assert!(matches!(result(&records), Some(Comparison::Added(_))));
-        assert!(matches!(result(&records[1..]), Some(Comparison::Lost(_))));
+        assert!(matches!(result(&records[1..]), Some(Comparison::Lost(..))));
     }
 }

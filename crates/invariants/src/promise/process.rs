@@ -3,7 +3,7 @@
 use determinism::Time;
 
 use super::{Check, Fact, Promise};
-use crate::{Breach, Context};
+use crate::{Breach, Context, Skip};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MemoryMatchesLog;
@@ -106,6 +106,9 @@ impl Promise for LeaderLasts {
                 millis,
                 setting,
             }),
+            None if cx.excuse_if(elections.last_slow >= Some(*first), Skip::SlowElections) => {
+                Ok(())
+            }
             None => Err(Breach::ElectionStorm { count, millis }),
         }
     }

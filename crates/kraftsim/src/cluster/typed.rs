@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use engine::judge::{Doubt, Judgement, Policy};
+use engine::judge::{Doubt, Judgement, Policy, Status};
 use engine::observer::ResponseCode;
 use engine::operator::{Operator, Pacing, VoterChange};
 use engine::playback::{InputFiles, Options, StopRule, no_files, run_until};
@@ -205,6 +205,7 @@ impl Cluster {
     /// after [`Self::propose`], no failure is attributed.
     pub fn judge(&self, policy: Policy) -> Judgement {
         let mut judgement = self.session.judge();
+        self.mark_as_read(&judgement);
         let declared = std::mem::replace(&mut judgement.policy, policy);
         let policy = &mut judgement.policy;
         if policy.accepted == Policy::default().accepted {
@@ -218,9 +219,9 @@ impl Cluster {
         judgement
     }
 
-    fn attribute(&self, judgement: &mut Judgement) {
+    pub(super) fn attribute(&self, judgement: &mut Judgement) {
         let (world, options) = (self.session.world(), Options::default());
-        if judgement.first_failure().is_some()
+        if judgement.needs_causes()
             && let Ok(scenario) = parse(self.scenario())
             && (self.session.run().has_real_node()
                 || run_until(
@@ -239,7 +240,10 @@ impl Cluster {
     /// Fails for the first violation that is neither expected nor accepted.
     fn check_violations(&self) -> Result<(), Error> {
         let mut judgement = self.session.judge();
-        if judgement.policy.accepted != Policy::default().accepted {
+        self.mark_as_read(&judgement);
+        if judgement.policy.accepted != Policy::default().accepted
+            || judgement.with_status(Status::Expected).next().is_some()
+        {
             self.attribute(&mut judgement);
         }
         let failure = judgement.failures().next();

@@ -4,11 +4,13 @@
 //! [can lead to](invariants::Symptom::can_lead_to) the failure, or the coincidence must be ruled out in another way.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use determinism::Time;
+use invariants::known_failures::Precondition;
 use releases::{KNOWN_BUGS, KnownBug};
 
-use super::{Attribution, Bugs, CONTROL_SCHEDULES, is_independent_of_mutants};
+use super::{Attribution, Bugs, CONTROL_SCHEDULES};
 use crate::failure::Failure;
 use crate::rerunnable::Evidence;
 
@@ -18,7 +20,7 @@ impl Attribution<'_> {
         let Some(original) = self.rerun(&[]).cloned() else {
             return Vec::new();
         };
-        if !is_independent_of_mutants(self.simulation, failure) {
+        if !self.is_independent_of_mutants(failure) {
             return Vec::new();
         }
         let (triggered, latent) = self.suspects(&original, failure, at);
@@ -45,11 +47,41 @@ impl Attribution<'_> {
         all.filter(|bug| culprits.contains(bug)).collect()
     }
 
+    /// The bugs that have broken the quorum before a wait failed, if the lines do not fit the run with their fix. A search chooses its lines
+    /// from the state that the bug has caused, such as the node to stop or the offset to wait for. Such a rerun decides nothing.
+    pub(super) fn causes_of_unfit_wait(&mut self, wait: &Failure, at: Time) -> Option<Bugs> {
+        let held = self.simulation.preconditions_of(wait, at);
+        if !wait.is_wait()
+            || held.contains(&Precondition::ImpossibleWait)
+            || !self.is_independent_of_mutants(wait)
+        {
+            return None;
+        }
+        let original = self.rerun(&[])?.clone();
+        let earlier = original.failures.iter();
+        let mut damage = earlier.filter(|(other, time)| {
+            *time <= at && other.symptom.breaks_quorum() && !other.is_wait()
+        });
+        damage.find_map(|(other, time)| {
+            let bugs = self.causes_by_mechanism(other, *time);
+            let bugs = bugs.unwrap_or_else(|| self.causes_of_listed_symptom(other, *time));
+            let (failed, is_impossible) = self.observed_rerun(&bugs)?.first_failed_wait.as_ref()?;
+            let has_held = original
+                .failures
+                .iter()
+                .all(|(other, _)| other.label != failed.label);
+            let is_unfit = !bugs.is_empty() && (*is_impossible || has_held);
+            (is_unfit && !self.needs_other_additions(&bugs, wait)).then_some(bugs)
+        })
+    }
+
     /// The bugs whose earlier failures can have led to `failure`, and those that need control runs.
     fn suspects(&mut self, original: &Evidence, failure: &Failure, at: Time) -> (Bugs, Bugs) {
         let (mut reached, mut damaging) = (Bugs::new(), Bugs::new());
+        let mut seen = BTreeSet::new();
         for (other, time) in &original.failures {
-            if *time <= at && other != failure {
+            // An exit can be listed twice, which ranks its bug higher. A repeat of another symptom adds nothing.
+            if *time <= at && other != failure && (other.exit.is_some() || seen.insert(other)) {
                 let causes = self.causes_of_listed_symptom(other, *time);
                 if other.can_lead_to(failure) {
                     damaging.extend(&causes);
@@ -89,7 +121,7 @@ impl Attribution<'_> {
         others.retain(|id| bugs.iter().all(|bug| bug.id != *id));
         !others.is_empty()
             && !self
-                .rerun_without(others)
+                .rerun_without(others, None)
                 .is_some_and(|run| run.evidence.has(failure))
     }
 
@@ -99,9 +131,8 @@ impl Attribution<'_> {
             return true;
         }
         let ids: Vec<&str> = bugs.iter().map(|bug| bug.id).collect();
-        let fails = |without: &[&str], schedule| {
-            self.simulation
-                .rerun(without, Some(schedule))
+        let mut fails = |without: &[&'static str], schedule| {
+            self.rerun_without(without.to_vec(), Some(schedule))
                 .is_some_and(|run| run.evidence.has(failure))
         };
         let schedules = 1..=2 * CONTROL_SCHEDULES;

@@ -65,7 +65,8 @@ impl Causes {
     }
 
     fn known(&self, violation: &Violation) -> Option<&Vec<&'static str>> {
-        let identity = |other: &Violation| (other.id, other.node, other.breach.clone());
+        let identity =
+            |other: &Violation| (other.id, other.node, other.breach.clone(), other.matter());
         let mut similar = self.of_task.iter();
         let same = self.fault_free.iter().find(|(other, _)| other == violation);
         same.or_else(|| similar.find(|(other, _)| identity(other) == identity(violation)))
@@ -80,7 +81,7 @@ impl Causes {
         scenario: impl FnOnce() -> Scenario,
     ) {
         let is_known = |entry: &JudgedViolation| self.known(&entry.violation).is_some();
-        if judgement.failures().all(is_known) {
+        if judgement.unattributed(Status::Failed).all(is_known) {
             let search = ScenarioInputs::new(&inputs.scenario, &inputs.options, &inputs.files);
             judgement.attribute(Status::Failed, &search.injected_bugs(), |violations| {
                 let causes = violations.iter().filter_map(|found| self.known(found));
@@ -90,7 +91,7 @@ impl Causes {
         }
         ScenarioInputs::new(&scenario(), &inputs.options, &inputs.files)
             .attribute(judgement, events);
-        let entries = judgement.violations();
+        let entries = judgement.violations_and_repeats();
         let known =
             entries.filter_map(|entry| Some((entry.violation.clone(), entry.causes.clone()?)));
         self.of_task.extend(known);

@@ -7,7 +7,7 @@ use itertools::{Itertools as _, join};
 use terminal::Exit;
 use viewer::summary::{Block, Cell, Summary, Table, Tone, whole};
 
-use super::findings::{self, Finding, bootstrap_loss};
+use super::findings::{self, Finding, bootstrap_loss, has_only_overruled_levels};
 use super::kip_states::KipStates;
 use super::likeness::Likeness;
 use super::measurements;
@@ -311,9 +311,15 @@ fn remarks(report: &RunReport, is_quiet: bool) -> Vec<String> {
         let expected = judgement
             .violations()
             .filter(|entry| judgement.result_of(entry) == RunResult::AsExpected);
-        let loss = bootstrap_loss(report, &report.outcome.bootstrap).map(|_| "BOOT-4");
-        let ids = expected.map(|entry| entry.violation.id).chain(loss);
-        parts.extend(ids.map(|id| impact(id).1).unique());
+        let loss = bootstrap_loss(report, &report.outcome.bootstrap).map(|_| {
+            if has_only_overruled_levels(report) {
+                "the controllers were formatted differently, and the feature levels of the first leader count"
+            } else {
+                impact("BOOT-4").1
+            }
+        });
+        let impacts = expected.map(|entry| impact(entry.violation.id).1);
+        parts.extend(impacts.chain(loss).unique());
     }
     parts.extend(report.change.map(|change| match change {
         Change::Introduced => "introduced: the baseline does not have this failure",

@@ -245,7 +245,18 @@ pub(super) fn bootstrap_loss(report: &RunReport, outcome: &BootstrapOutcome) -> 
         .any(|entry| entry.what == JournalEvent::DiskChanged && entry.data == EventData::None);
     let is_lost = |difference: &Difference| !matches!(difference, Difference::Added(_));
     let has_loss = !is_edited && outcome.differences.iter().any(is_lost);
-    has_loss.then(|| Block::step("bootstrap", outcome.describe_differences().join("; ")))
+    let label = if has_only_overruled_levels(report) {
+        "other formats"
+    } else {
+        "bootstrap"
+    };
+    has_loss.then(|| Block::step(label, outcome.describe_differences().join("; ")))
+}
+
+/// Whether only feature levels of other controllers than the first leader are lost. A cluster can have only one level of each feature.
+pub(super) fn has_only_overruled_levels(report: &RunReport) -> bool {
+    let mut violations = report.outcome.violations.iter();
+    !report.outcome.is_uniformly_formatted && violations.all(|found| !found.id.starts_with("BOOT-"))
 }
 
 /// The file, the line and the command at `span`; `None` for a problem of the whole run.

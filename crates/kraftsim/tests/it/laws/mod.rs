@@ -2,3 +2,6 @@
 
 mod meaning;
 mod varied;
+mod acceptance;
+mod every_run;
+mod unchecked;
