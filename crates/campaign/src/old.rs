@@ -8,7 +8,7 @@ use crate::result::is_injected;
 use crate::summary::Summary;
 
 /// Rises with each release in which a seed gets another run. Stored results record it, because their seeds mean nothing under another.
-pub const REVISION: u32 = 9;
+pub const REVISION: u32 = 10;
 
 /// The release that wrote a shard with this version.
 pub(crate) fn writer_of_shard(version: &str) -> &str {

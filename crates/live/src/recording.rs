@@ -24,7 +24,7 @@ use crate::limits::MAX_RECORDED_FILE_BYTES;
 
 const VERSION: u64 = 1;
 /// Rises with each release that changes the hash of a step. A recording stores only hashes, so it cannot be converted.
-pub const MODEL_REVISION: u32 = 1;
+pub const MODEL_REVISION: u32 = 2;
 /// The line length limit. It must fit the first line, which holds the configuration and all files in base64.
 const MAX_LINE_BYTES: u64 = 2 * MAX_RECORDED_FILE_BYTES;
 

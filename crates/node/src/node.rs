@@ -338,11 +338,15 @@ impl Node {
         Ok(())
     }
 
-    /// Closes the log once a requested shutdown of raft is complete.
+    /// Closes the log once a requested shutdown of raft is complete. If a broker has not finished its startup, only a controller in
+    /// the same process does that (`shutdown` in `4.4:core/…/server/KafkaRaftServer.scala`).
     fn finish_stop(&mut self, disk: &mut impl Disk) -> Result<(), RaftFault> {
         if self.lifecycle == Lifecycle::Stopping && !self.replica.is_running() {
             self.lifecycle = Lifecycle::Stopped;
-            self.replica.close(disk)?;
+            if self.controller().is_some() || !self.broker().is_some_and(Broker::is_startup_aborted)
+            {
+                self.replica.close(disk)?;
+            }
         }
         Ok(())
     }

@@ -187,7 +187,7 @@ impl World {
         disk.begin_event(now);
         let result = process.run(thread, self.scheduler.raft_event(), now, disk, observer);
         let stopped = process.lifecycle() == Lifecycle::Stopped;
-        let disk_time = self.take_disk_time(index);
+        let disk_time = self.take_blocked_time(index, thread);
         let machine = &mut self.machines[index];
         if disk_time > Time::ZERO {
             machine.busy_until = now + disk_time;

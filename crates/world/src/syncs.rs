@@ -56,6 +56,22 @@ impl World {
         disk.end_event(self.now, syncs, draw)
     }
 
+    /// Returns how long the event that has just run blocks its thread.
+    ///
+    /// A broker's work on its partition folders shares an event with its heartbeats, but blocks none of them: in Kafka, they have a
+    /// thread of their own (`4.4:server/…/BrokerLifecycleManager.java`), and a background thread syncs `partition.metadata`
+    /// (`4.4:storage/…/log/UnifiedLog.java`). Only the exit waits, for the marker of a clean shutdown.
+    #[inline]
+    pub(super) fn take_blocked_time(&mut self, index: u16, thread: Thread) -> Time {
+        let disk_time = self.take_disk_time(index);
+        let broker = || self.machines[index].process().and_then(NodeView::broker);
+        if thread == Thread::Registration && broker().is_some_and(|broker| !broker.is_stopped()) {
+            self.disk_latency = Time::ZERO;
+            return Time::ZERO;
+        }
+        disk_time
+    }
+
     /// Whether the event's outputs leave before its syncs have ended. A leader completes waiting fetches and raises its high watermark
     /// before it syncs its log (`flushLeaderLog` in `4.4:raft/…/KafkaRaftClient.java`).
     pub(super) fn syncs_last(

@@ -6,6 +6,7 @@ use itertools::Itertools as _;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{Action, ClientAction, NodeSelector, Nodes};
+use scenario::limits::MAX_TIME;
 use scenario::verbs::time::{Roll, Timing};
 use scenario::{Condition, Problem, Span};
 
@@ -139,8 +140,15 @@ impl Host for Line<'_, '_, '_> {
                 .check_time(&Timing::RunFor(timeout), self.span)?;
         }
         match purpose {
-            Purpose::Optional | Purpose::Shutdown => {
-                self.executor.advance(timeout, Some(condition))
+            Purpose::Optional => self.executor.advance(timeout, Some(condition)),
+            // A limit beyond the end of simulated time is an error only if the shutdown needs it.
+            Purpose::Shutdown => {
+                let time_left = MAX_TIME.since(self.run().now());
+                let is_down = (self.executor).advance(timeout.min(time_left), Some(condition))?;
+                if !is_down && timeout > time_left {
+                    (self.executor).check_time(&Timing::RunFor(timeout), self.span)?;
+                }
+                Ok(is_down)
             }
             // Requests of other lines can be open too.
             Purpose::Response => {

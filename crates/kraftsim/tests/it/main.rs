@@ -33,6 +33,7 @@ mod real_nodes;
 mod real_timing;
 mod rule_sets;
 mod scenario_versions;
+mod shutdowns;
 mod stable;
 mod stored_files;
 mod summaries;

@@ -22,6 +22,8 @@ use crate::{Channel, NodeConfig};
 
 /// The time that a broker takes, after a metadata change, to create its replicas and let its followers catch up.
 const RECONCILE_DELAY: Time = Time::from_millis(500);
+/// The time that a process takes to end if it has nothing to close.
+const JVM_EXIT_TIME: Time = Time::from_millis(1);
 
 /// One broker, without I/O. A [`Node`](crate::Node) supplies its disk and its metadata images. A broker that is
 /// [known only by its registration](Self::from_registration) has no disk, and receives another node's images.
@@ -248,7 +250,11 @@ impl Broker {
         match self.state() {
             BrokerState::PendingControlledShutdown => {}
             BrokerState::Running if is_controlled => self.lifecycle.begin_controlled_shutdown(now),
-            _ => (self.lifecycle.state, self.wakeup_at) = (BrokerState::ShuttingDown, Some(now)),
+            _ => {
+                self.lifecycle.begin_shutdown();
+                let delay = self.is_startup_aborted().then_some(JVM_EXIT_TIME);
+                self.wakeup_at = Some(now + delay.unwrap_or_default());
+            }
         }
     }
 
@@ -280,11 +286,9 @@ impl Broker {
         expansions: &mut IsrExpansions,
     ) -> Result<Vec<(NodeId, u32, ControllerRequest)>, BrokerFault> {
         self.wakeup_at = None;
-        if self.state() == BrokerState::ShuttingDown {
-            let epoch = self
-                .lifecycle
-                .epoch
-                .filter(|_| self.has_loaded_logs && !self.is_stopped);
+        if self.lifecycle.poll_shutdown(now) {
+            let is_clean = self.has_loaded_logs && !self.is_startup_aborted();
+            let epoch = (self.lifecycle.epoch).filter(|_| is_clean && !self.is_stopped);
             if let (Some(dirs), Some(disk), Some(epoch)) = (&mut self.log_dirs, disk, epoch) {
                 dirs.mark_clean_shutdown(disk, epoch)?;
             }
@@ -436,6 +440,11 @@ impl Broker {
 
     pub fn is_stopped(&self) -> bool {
         self.is_stopped
+    }
+
+    /// Whether the broker was stopped before it was unfenced. It then closes no log, as if it were killed.
+    pub(crate) fn is_startup_aborted(&self) -> bool {
+        self.lifecycle.is_startup_aborted
     }
 
     /// Whether the broker is running and has no pending requests other than heartbeats.

@@ -16,6 +16,8 @@ use crate::controller_channel::{RequestChannel, Timeouts};
 
 const CATCH_UP_HEARTBEAT_INTERVAL: Time = Time::from_millis(10);
 const SHUTDOWN_FIRST_RETRY_DELAY: Time = Time::from_millis(50);
+/// How long a broker waits for the controller to approve its shutdown (`4.4:core/…/server/KafkaBroker.scala`).
+const CONTROLLED_SHUTDOWN_TIMEOUT: Time = Time::from_secs(300);
 const DEFAULT_REGISTRATION_TIMEOUT_MS: u64 = 60_000;
 
 /// Kafka's `BrokerState`.
@@ -69,6 +71,9 @@ pub(super) struct Lifecycle {
     pub(super) acknowledged: Option<(HeartbeatStatus, NodeId, Time)>,
     pub(super) heartbeat_interval: Time,
     registration_deadline: Time,
+    shutdown_deadline: Option<Time>,
+    /// Whether the broker was stopped before its startup had ended.
+    pub(super) is_startup_aborted: bool,
     is_registered: bool,
     may_unfence: bool,
     has_shutdown_response: bool,
@@ -100,6 +105,8 @@ impl Lifecycle {
             heartbeat_interval: Channel::Heartbeat.retry_timeout(config),
             registration_deadline: now
                 + Time::from_millis(timeout.map_or(DEFAULT_REGISTRATION_TIMEOUT_MS, u64::from)),
+            shutdown_deadline: None,
+            is_startup_aborted: false,
             is_registered: false,
             may_unfence: false,
             has_shutdown_response: false,
@@ -120,6 +127,7 @@ impl Lifecycle {
 
     pub(super) fn next_at(&self) -> Option<Time> {
         let deadline = self.epoch.is_none().then_some(self.registration_deadline);
+        let deadline = deadline.or(self.shutdown_deadline);
         [self.next_request_at, self.channel.next_at(), deadline]
             .into_iter()
             .flatten()
@@ -141,7 +149,23 @@ impl Lifecycle {
 
     pub(super) fn begin_controlled_shutdown(&mut self, now: Time) {
         self.state = BrokerState::PendingControlledShutdown;
+        self.shutdown_deadline = Some(now + CONTROLLED_SHUTDOWN_TIMEOUT);
         self.schedule(now, Time::ZERO);
+    }
+
+    /// Shuts down without the controller's approval. Until its startup has ended, which needs the unfencing, a broker ignores the
+    /// request and ends with its JVM (`shutdown` in `4.4:core/…/server/BrokerServer.scala`).
+    pub(super) fn begin_shutdown(&mut self) {
+        self.is_startup_aborted |= self.state < BrokerState::Running;
+        self.state = BrokerState::ShuttingDown;
+    }
+
+    /// Whether the broker shuts down now. It does so too if a controlled shutdown has timed out.
+    pub(super) fn poll_shutdown(&mut self, now: Time) -> bool {
+        if self.shutdown_deadline.is_some_and(|at| at <= now) {
+            self.begin_shutdown();
+        }
+        self.state == BrokerState::ShuttingDown
     }
 
     pub(super) fn schedule(&mut self, now: Time, delay: Time) {
