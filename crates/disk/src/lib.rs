@@ -226,6 +226,11 @@ pub trait Disk {
     fn writes_may_fail(&self) -> bool {
         true
     }
+    /// Stands for an operation of Kafka that the model omits, because a later one undoes it. It changes nothing and takes no time, but
+    /// returns the injected error that this operation would meet.
+    fn probe(&mut self, _operation: Operation, _path: &str) -> Result<()> {
+        Ok(())
+    }
     /// Whether the operations since the caller last read its clock have taken simulated time, so that this reading is outdated.
     fn has_taken_time(&self) -> bool {
         false

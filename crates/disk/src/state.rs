@@ -8,7 +8,7 @@ pub enum DiskState {
     /// Healthy (`works` in scenario files).
     #[default]
     Healthy,
-    /// `full`: creating files and appending fail. A failed append still writes its first half.
+    /// `full`: creating files and appending fail. A failed append still writes its first half. Emptying a file makes room.
     Full,
     /// `read-only`: the file system is mounted read-only, as Linux does after an error.
     ReadOnly,

@@ -61,6 +61,8 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "since 4.2, a list must not have an empty item; look for a trailing comma";
     ["Expected to be Follower"] => ["no-voter-known", "started-too-early"]
         "a node follows a leader that is not in its voter set: controller.quorum.voters was removed at kraft.version 0, or a new node was killed early (the known bug LEADER-WITHOUT-ADDRESS)";
+    ["No space left on device", "Found invalid offset during recovery"] => ["damaged-file", "empty-log"]
+        "the disk is full, or a start has emptied a segment; make room before any restart, because from 4.0 to 4.4.0 a start without free space can erase the log: the known bug KAFKA-21629";
     ["AccessDeniedException"] => ["damaged-file"]
         "Kafka's user cannot read or write this file or its directory; Docker creates a missing bind mount for root";
     ["Error while writing the Quorum status", "Error while reading the Quorum status"] => ["damaged-file"]

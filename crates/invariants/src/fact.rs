@@ -93,6 +93,12 @@ pub enum Fact<'a> {
     PowerLoss {
         end: i64,
     },
+    /// A start has met an I/O error. The log and the snapshots now reach `end`. Before, they had the records below `high_watermark`,
+    /// which an earlier process knew to be committed.
+    StartedWithIoError {
+        end: i64,
+        high_watermark: i64,
+    },
     /// A process has handled an event.
     Event {
         now: Time,

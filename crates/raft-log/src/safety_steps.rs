@@ -19,6 +19,8 @@ pub struct SafetySteps {
     pub sync_snapshot_names: Step,
     /// Recovery truncates the invalid tail of a segment.
     pub cut_torn_ends: Step,
+    /// An I/O error during recovery ends the start, instead of counting as corruption of the segment (KAFKA-21629).
+    pub fail_on_io_errors: Step,
     /// Cleaning advances the log start offset only as far as a snapshot.
     pub start_at_snapshot: Step,
     /// The snapshot at the start of the log is kept.
@@ -44,6 +46,7 @@ impl SafetySteps {
         require_first_snapshot: Step::Done,
         sync_snapshot_names: Step::Done,
         cut_torn_ends: Step::Done,
+        fail_on_io_errors: Step::Done,
         start_at_snapshot: Step::Done,
         keep_first_snapshot: Step::Done,
         keep_first_segment: Step::Done,

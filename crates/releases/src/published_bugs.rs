@@ -237,6 +237,17 @@ known_bugs! {
             4.4:raft/src/main/java/org/apache/kafka/raft/internals/RecordsIterator.java",
         workaround: "Set metadata.log.segment.bytes=8388608 on every node, so that no segment is larger than one read.",
     }
+    /// Every start recovers the whole metadata log. If an I/O error occurs meanwhile, as on a full disk, the node takes the segment for
+    /// corrupt: it empties it, deletes the later ones, and starts. A sole controller without a snapshot then bootstraps again.
+    KAFKA_21629 = "KAFKA-21629" {
+        harm: High "A start on a full or failing disk can erase committed metadata.",
+        sets: safeguards.recovery_error_keeps_log = Safeguard::Missing,
+        affects: between(Release::V4_0_0, Release::Kip1170),
+        source: "4.1:storage/src/main/java/org/apache/kafka/storage/internals/log/LogLoader.java (recoverLog); fixed after 4.4.0 by \
+            commit db3bd6f47e; tests/kafka-recordings/samples/known-bugs/KAFKA-21629@4.4.0.json",
+        precondition: "A node starts while its disk is full or returns errors.",
+        workaround: "Make room on the disk, or repair it, before any restart. Stop a supervisor that would restart the node meanwhile.",
+    }
     /// The storage tool does not sync bootstrap.checkpoint. A power loss before the kernel writes the file back can leave it empty, and the
     /// node then exits at every start, even if its log has all metadata.
     UNSYNCED_BOOTSTRAP = "UNSYNCED-BOOTSTRAP" {

@@ -229,6 +229,9 @@ rules! {
         /// Does a listener that reads more than 8 MiB from the log at once get only committed records?
         large_read_ends_at_high_watermark: Safeguard = Present;
             "clients/src/main/java/org/apache/kafka/common/record/internal/FileRecords.java";
+        /// Does an I/O error during the recovery of a segment end the start, and leave the log as it is?
+        recovery_error_keeps_log: Safeguard = Present;
+            "storage/src/main/java/org/apache/kafka/storage/internals/log/LogLoader.java";
     }
 }
 

@@ -9,6 +9,7 @@ use invariants::logs::Logs;
 use node::{ExitReason, NodeView, Termination};
 use raft::Role;
 use raft_log::batch::{Batch, MAX_BATCH_SIZE_BYTES};
+use raft_log::log::RecoveryStep;
 use raft_log::quorum_state::{self, QuorumStateFile};
 use records::feature::METADATA_VERSION;
 use records::{NodeId, ReplicaKey};
@@ -20,6 +21,7 @@ use world::{DownReason, FaultEffect};
 use super::activation::has_empty_legacy_file;
 use super::expected_bootstrap::latest_snapshot;
 use super::feature_levels::{Levels, committed_levels, has_unsupported_level, stored_levels};
+use super::journal::JournalEvent;
 use super::log_reader;
 use super::machine_observer::MachineObserver;
 use super::machine_state::MachineState;
@@ -226,7 +228,7 @@ impl MachineObserver<'_> {
     }
 
     /// Reports what a power loss has left of the log, before the observer reads the shorter log.
-    pub(super) fn on_power_loss(&mut self, state: &MachineState) {
+    pub(super) fn on_power_loss(&mut self, state: &mut MachineState) {
         if self.machine.has_undone_syncs {
             self.on_interrupted_sync(state);
         }
@@ -240,9 +242,38 @@ impl MachineObserver<'_> {
         if self.machine.started_with_unsynced_log {
             self.begin_precondition(Precondition::LostUnsyncedTail);
         }
-        let snapshot_end = latest_snapshot(self.machine).map_or(0, |id| id.offset);
-        let end = log_reader::end_offset(self.machine).max(snapshot_end);
+        let end = self.stored_end();
+        state.committed_end = state.committed_end.min(end);
         self.report_fact(Fact::PowerLoss { end });
+    }
+
+    /// The offset that the log and the snapshots on the disk reach.
+    fn stored_end(&self) -> i64 {
+        let snapshot_end = latest_snapshot(self.machine).map_or(0, |id| id.offset);
+        log_reader::end_offset(self.machine).max(snapshot_end)
+    }
+
+    /// Checks that an I/O error during a start has cost no committed records.
+    pub(super) fn check_recovery(&mut self, state: &mut MachineState) {
+        if !self.has_io_error() {
+            return;
+        }
+        self.begin_precondition(Precondition::IoErrorAtStart);
+        let process = self.machine.process().and_then(NodeView::model);
+        for step in process.map_or(&[][..], |node| node.replica().log().recovery()) {
+            if matches!(step, RecoveryStep::EmptiedSegment { .. }) {
+                self.record(JournalEvent::Warned(step.to_string()));
+            }
+        }
+        let (end, high_watermark) = (self.stored_end(), state.committed_end);
+        state.committed_end = high_watermark.min(end);
+        // A batch with a flipped bit is corrupt for all that the process can know.
+        if !self.machine.disk().has_fired(&FaultEffect::FlipBit(0)) {
+            self.report_fact(Fact::StartedWithIoError {
+                end,
+                high_watermark,
+            });
+        }
     }
 
     /// Records the preconditions of known bugs that become true when a process starts.

@@ -78,6 +78,7 @@ impl MachineObserver<'_> {
         if self.machine.starts() != state.starts {
             *state = MachineState {
                 starts: self.machine.starts(),
+                committed_end: state.committed_end.min(state.log.end_offset()),
                 ..MachineState::default()
             };
             self.check(Observed::Started);
@@ -108,8 +109,10 @@ impl MachineObserver<'_> {
                 self.report_controller_process();
                 let release = self.machine.rules().release;
                 self.record(JournalEvent::Started(release));
+                self.check_recovery(state);
             } else if let Some(down) = self.machine.down_reason() {
                 self.record_exit(JournalEvent::Refused(down.clone()));
+                self.check_recovery(state);
                 self.observe_log(state);
                 self.on_exit(state);
             }
@@ -463,6 +466,7 @@ impl MachineObserver<'_> {
         }
         state.high_watermark = high_watermark;
         let Some(offset) = high_watermark else { return };
+        state.committed_end = state.committed_end.max(offset);
         self.record(JournalEvent::HighWatermark(offset));
         self.check(Observed::HighWatermark(offset));
         self.track_lost_voters();

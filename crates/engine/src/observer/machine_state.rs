@@ -32,6 +32,8 @@ pub(super) struct MachineState {
     pub(super) activations: usize,
     pub(super) warnings: usize,
     pub(super) high_watermark: Option<i64>,
+    /// The disk has the records below this offset, and a process of this machine knew them to be committed.
+    pub(super) committed_end: i64,
     pub(super) quorum_state_bytes: Bytes,
     pub(super) quorum_state: Option<QuorumStateFile>,
     pub(super) listing: Listing,

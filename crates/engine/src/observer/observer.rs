@@ -183,13 +183,15 @@ impl Observer {
             is_strict.then_some(faults),
             bootstraps,
         ));
-        // A stopped node's state is discarded at its next start. The operation counts, the listing and `compared` only save work.
+        // A stopped node's state is discarded at its next start. The operation counts, the listing and `compared` only save work,
+        // and `committed_end` only lets a loss show earlier.
         for (id, state) in machines.iter().filter(|(_, state)| state.up) {
             into.add(&(
                 id,
                 MachineState {
                     operations: None,
                     listed_at: None,
+                    committed_end: 0,
                     listing: Listing::default(),
                     compared: ComparedState::default(),
                     ..state.clone()

@@ -147,6 +147,10 @@ pub(super) const BUG_ROWS: &[KnownFailure] = &[
     bug(Bug::KAFKA_20914).symptoms(&[FetchWaits]).signature("LIVE-4/fetch-waits"),
     bug(Bug::KAFKA_21234).groups(&[DIVERGED_METADATA]).symptoms(&[BrokerImageDiffers, BrokerAhead, SnapshotUncommitted, NodeBehind])
         .exits(&[Exit::Replay]).needs(&[LargeLog]),
+    // A start can also erase records that the node has acknowledged, and does not know to be committed.
+    bug(Bug::KAFKA_21629).groups(&[LOST_RECORDS, DIVERGED_METADATA, MISSING_VERSION]).needs(&[IoErrorAtStart])
+        .symptoms(&[NoMajority, LogsDiffer, HighWatermarkBeyondLog, TransactionVisible, BrokerAhead, BrokerImageDiffers, ConfirmedWithoutEffect])
+        .exits(&[Exit::Raft]),
     bug(Bug::KAFKA_21252).occasion(UnusualRequest).symptoms(&[ReplicationFactorMismatch]).signature("LIN-3/other-replication-factor"),
     bug(Bug::VOTER_UPDATE_SPINS).symptoms(&[RaftSpins]).signature("LIVE-5/raft-spins"),
     bug(Bug::KAFKA_21657).symptoms(&[RaftSpins]).signature("LIVE-5/raft-spins"),

@@ -159,10 +159,12 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    wait in its queue (KAFKA-17793).")
         .symptoms(&[FencedWhileWaiting]).needs(&[LateSessionRenewal])
         .workaround("Raise broker.session.timeout.ms on the controllers above their longest pause."),
-    finding("formatted-during-an-outage", "The disk of a voter was erased while the other voters could not replace its content.")
+    finding("formatted-during-an-outage", "The disk of a voter was erased while the other voters could not replace its content. In a \
+                   dynamic quorum, it votes only if it has its old directory id, which --initial-controllers repeats.")
         .groups(&[LOST_RECORDS, MISSING_VERSION, DIVERGED_METADATA]).symptoms(&[NoMajority, TwoLeaders, LogsDiffer, TransactionVisible])
         .exits(&[Exit::Raft]).needs(&[ErasedMajority])
-        .workaround(with_commands!("Erase one disk at a time, and only while `{}` shows that the other voters have caught up.", DescribeReplication)),
+        .workaround(with_commands!("Erase one disk at a time, and only while `{}` shows that the other voters have caught up. In a dynamic \
+                     quorum, format the new disk with --no-initial-controllers.", DescribeReplication)),
     finding("forgotten-old-epochs", "After a clean stop, a node has forgotten the epochs of records that its oldest snapshot contains. This \
                    is harmless: logs can diverge only after a kill, which is reported as MISSING-EPOCHS.")
         .symptoms(&[EpochsIncomplete]).needs(&[ForgottenAfterCleanStops]).case_of(Bug::MISSING_EPOCHS)

@@ -38,6 +38,8 @@ pub enum Precondition {
     LostUnsyncedTail,
     /// The power failed while a sole voter was syncing its log.
     InterruptedSoleVoter,
+    /// A process has met an I/O error during its start.
+    IoErrorAtStart,
     /// A leader of the process's epoch, or of a later one, is not in the voter set that the process has on disk.
     LeaderOutsideVoters,
     /// The run has used more than one minor version of Kafka.

@@ -54,6 +54,15 @@ impl Promise for CommittedIsKept {
                     });
                 }
             }
+            Fact::StartedWithIoError {
+                end,
+                high_watermark,
+            } if end < high_watermark => {
+                return Err(Breach::CommittedTruncated {
+                    end,
+                    high_watermark,
+                });
+            }
             Fact::HighWatermark(offset) => {
                 cx.coverage.mark();
                 if let Some(from) = process.high_watermark.replace(offset)

@@ -20,6 +20,7 @@ mod error;
 mod leftovers;
 mod open;
 mod producer_snapshot;
+mod producer_state;
 mod read;
 mod recovery;
 mod segment;

@@ -11,7 +11,7 @@ use super::deletion::Deletions;
 use super::segment::{
     check_offsets, is_segment_file, offset_in_name, segment_file_name, try_advance_offset,
 };
-use super::{LogConfig, MetadataLog, OpenError, RecoveryStep, Segment, Step, producer_snapshot};
+use super::{LogConfig, MetadataLog, OpenError, RecoveryStep, Segment, Step};
 use crate::batch::{MAGIC_AT, read_batches, read_segment};
 use crate::checkpoint::{SnapshotState, parse_name};
 use crate::file::{TempFileCleanup, replace};
@@ -51,8 +51,7 @@ impl MetadataLog {
         log.load_epochs(disk)?;
         log.clean_up_leftovers(disk)?;
         log.load_segments(disk, now_ms)?;
-        log.reconcile_epochs(disk)?;
-        log.reconcile_producer_snapshots(disk)?;
+        log.recover_producer_state(disk, now_ms)?;
         log.check_topic_id(disk)?;
         log.load_snapshots(disk)?;
         if let Some(id) = log.truncate_fully_to_latest_snapshot(disk, now_ms)? {
@@ -156,13 +155,16 @@ impl MetadataLog {
             }
         }
         self.recover_epochs(&segment);
-        let was_truncated = corruption.is_some();
+        let (was_truncated, valid_bytes) = (corruption.is_some(), segment.size());
+        self.segments.push(Arc::new(segment));
         if let Some(cause) = corruption {
-            let valid_bytes = segment.size();
             let lost_bytes = reader.remaining().len() as u64;
             // Truncate the invalid tail, unless an injected bug disables this step.
-            if self.config.steps.cut_torn_ends == Step::Done {
-                disk.truncate(&path, valid_bytes)?;
+            if self.config.steps.cut_torn_ends == Step::Done
+                && let Err(error) = disk.truncate(&path, valid_bytes)
+            {
+                self.on_recovery_error(disk, self.segments.len() - 1, error, now_ms)?;
+                return Ok(true);
             }
             self.recovery.push(RecoveryStep::TruncatedSegment {
                 name,
@@ -171,8 +173,33 @@ impl MetadataLog {
                 cause,
             });
         }
-        self.segments.push(Arc::new(segment));
         Ok(was_truncated)
+    }
+
+    /// Handles an I/O error in the recovery of the segment with this index. With KAFKA-21629, it is taken for an invalid offset: the
+    /// segment is emptied, and the later ones are deleted (`recoverLog` in 4.1:storage/…/LogLoader.java). A failed read of the
+    /// segment itself does not get here, because Kafka wraps it in another exception.
+    pub(super) fn on_recovery_error(
+        &mut self,
+        disk: &mut dyn Disk,
+        index: usize,
+        cause: DiskError,
+        now_ms: i64,
+    ) -> Result<(), DiskError> {
+        if self.config.steps.fail_on_io_errors == Step::Done || cause == DiskError::Crash {
+            return Err(cause);
+        }
+        let base = self.segments[index].base_offset();
+        let name = segment_file_name(base);
+        disk.truncate(&self.path(&name), 0)?;
+        self.recovery
+            .push(RecoveryStep::EmptiedSegment { name, cause });
+        for later in self.segments.split_off(index + 1) {
+            self.drop_segment(disk, later.base_offset(), now_ms)?;
+        }
+        self.segments[index] = Arc::new(Segment::new(base, now_ms));
+        self.end_offset = base;
+        Ok(())
     }
 
     /// Adds each epoch in the segment that is above the latest known epoch (4.4:storage/…/LogSegment.java, `recover`).
@@ -197,7 +224,7 @@ impl MetadataLog {
         }
     }
 
-    fn reconcile_epochs(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
+    pub(super) fn reconcile_epochs(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
         if self.config.steps.complete_epochs == Step::Done {
             self.rebuild_missing_epochs();
         }
@@ -206,31 +233,6 @@ impl MetadataLog {
         let stored = LeaderEpochs::from_entries(leader_epochs::parse(&path, &disk.read(&path)?)?);
         if stored != self.epochs {
             self.write_epochs(disk)?;
-        }
-        Ok(())
-    }
-
-    fn reconcile_producer_snapshots(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
-        let mut has_end_snapshot = false;
-        for name in self
-            .file_names(disk)?
-            .iter()
-            .filter(|name| producer_snapshot::is_snapshot(name))
-        {
-            let Some(offset) = offset_in_name(name) else {
-                return Err(OpenError::SegmentName { name: name.clone() });
-            };
-            let in_log = offset > self.start_offset && offset <= self.end_offset;
-            let at_segment_start = self.segments().any(|s| s.base_offset() == offset);
-            let at_end = offset == self.end_offset;
-            has_end_snapshot |= in_log && at_end;
-            if !(in_log && (at_segment_start || at_end)) {
-                disk.remove(&self.path(name))?;
-            }
-        }
-        if !has_end_snapshot && self.end_offset > self.start_offset {
-            producer_snapshot::write(disk, &self.dir, self.end_offset)?;
-            disk.sync(&self.path(&producer_snapshot::file_name(self.end_offset)))?;
         }
         Ok(())
     }

@@ -1,5 +1,6 @@
 //! [`RecoveryStep`]: a repair that was made while opening a log.
 
+use disk::DiskError;
 use records::OffsetAndEpoch;
 
 use crate::Corrupt;
@@ -16,6 +17,11 @@ pub enum RecoveryStep {
         /// The first error in the segment.
         cause: Corrupt,
     },
+    /// An I/O error during the recovery of the segment was taken for corruption, so all its batches were removed (KAFKA-21629).
+    #[error(
+        "{name}: emptied, because an I/O error during its recovery counts as corruption: {cause}"
+    )]
+    EmptiedSegment { name: String, cause: DiskError },
     /// The segment followed a truncated segment, so it was removed.
     #[error("{name}: dropped with {size} bytes, because the segment before it was cut")]
     DroppedSegment { name: String, size: u64 },

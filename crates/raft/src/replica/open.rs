@@ -200,6 +200,7 @@ fn safety_steps(rules: &Rules) -> SafetySteps {
         require_first_snapshot: step(safeguards.log_start_needs_snapshot),
         sync_snapshot_names: omit_if(mutant!(rules, CheckpointNameNotSynced)),
         cut_torn_ends: omit_if(mutant!(rules, TornEndStays)),
+        fail_on_io_errors: step(safeguards.recovery_error_keeps_log),
         start_at_snapshot: omit_if(mutant!(rules, LogStartsTooLate)),
         keep_first_snapshot: omit_if(mutant!(rules, CheckpointDeletedEarly)),
         keep_first_segment: omit_if(mutant!(rules, StartSegmentDeleted)),

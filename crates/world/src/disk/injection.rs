@@ -3,24 +3,10 @@
 use bytes::Bytes;
 use disk::{DiskError, DiskState, Operation, Result};
 
-use super::fault::FaultEffect;
+use super::fault::{DiskFault, FaultEffect};
 use super::sim_disk::{CrashState, SimDisk};
 
 pub(super) const NO_SPACE: &str = "no space left on device";
-
-/// Why a disk in this state refuses an operation; `None` if it does not. [`SimDisk`] handles an append to a full disk itself, as a
-/// partial write.
-fn failure_reason(state: DiskState, operation: Operation) -> Option<&'static str> {
-    match (state, operation) {
-        // Creating a directory is exempt: after a node's first start, its directories exist and nothing is written.
-        (_, Operation::CreateDirectory) => None,
-        (DiskState::Full, Operation::Create) => Some(NO_SPACE),
-        (DiskState::ReadOnly, operation) if operation.changes_disk() => {
-            Some("read-only file system")
-        }
-        _ => None,
-    }
-}
 
 impl SimDisk {
     /// Counts the operation and fires any fault that is due. Returns an error if the operation must fail.
@@ -55,17 +41,39 @@ impl SimDisk {
                 self.disk_latency += latency;
                 self.degraded_operations += 1;
             }
-            if let Some(reason) = failure_reason(self.disk_state, operation) {
-                self.errors += 1;
-                self.degraded_operations += 1;
-                self.record_fault(reason, operation);
-                return Err(DiskError::failed(operation, path, reason));
-            }
+            self.check_state(operation, path)?;
         }
         if self.faults.is_empty() {
             return Ok(());
         }
-        self.fire_due_fault(operation, path, source)
+        self.fire_due_fault(operation, path, source, |_| true)
+    }
+
+    /// Like `check_faults`, for [`disk::Disk::probe`]. The operation has no number, so only an error that names its kind can hit it.
+    pub(super) fn check_omitted_operation(
+        &mut self,
+        operation: Operation,
+        path: &str,
+    ) -> Result<()> {
+        self.check_state(operation, path)?;
+        self.fire_due_fault(operation, path, None, |fault| {
+            fault.operation.is_some() && matches!(fault.effect, FaultEffect::Fail(_))
+        })
+    }
+
+    /// Fails an operation that a full or read-only disk refuses. An append to a full disk fails later, as a partial write.
+    fn check_state(&mut self, operation: Operation, path: &str) -> Result<()> {
+        let reason = match (self.disk_state, operation) {
+            // Creating a directory is exempt: after a node's first start, its directories exist and nothing is written.
+            (_, Operation::CreateDirectory) => return Ok(()),
+            (DiskState::Full, Operation::Create) if self.freed_bytes == 0 => NO_SPACE,
+            (DiskState::ReadOnly, _) if operation.changes_disk() => "read-only file system",
+            _ => return Ok(()),
+        };
+        self.errors += 1;
+        self.degraded_operations += 1;
+        self.record_fault(reason, operation);
+        Err(DiskError::failed(operation, path, reason))
     }
 
     /// Like `check_faults`, for a sync. Returns false if a fault turns the sync into a no-op.
@@ -99,10 +107,11 @@ impl SimDisk {
         operation: Operation,
         path: &str,
         source: Option<&str>,
+        can_fire: impl Fn(&DiskFault) -> bool,
     ) -> Result<()> {
         let mut due_fault = None;
         for (index, fault) in self.faults.iter_mut().enumerate() {
-            let matches = |path| fault.matches(operation, path);
+            let matches = |path| can_fire(fault) && fault.matches(operation, path);
             if matches(path) || source.is_some_and(matches) {
                 if fault.after == 0 {
                     due_fault = due_fault.or(Some(index));

@@ -11,6 +11,9 @@ use super::injection::NO_SPACE;
 use super::names::{DirEntry, children, descendants, is_root, normalize, prefix_of};
 use super::sim_disk::SimDisk;
 
+/// A file system allocates space in blocks.
+const BLOCK_BYTES: u64 = 4096;
+
 impl SimDisk {
     /// Begins an operation on a file that must exist.
     fn open(&mut self, operation: Operation, path: &str) -> Result<FileId> {
@@ -74,7 +77,10 @@ impl Disk for SimDisk {
         let path = &*normalize(path);
         self.check_faults(Operation::Append, path)?;
         let id = self.writable_file(Operation::Append, path)?;
-        if self.disk_state() == DiskState::Full {
+        if let Some(rest) = self.freed_bytes.checked_sub(bytes.len() as u64) {
+            self.freed_bytes = rest;
+        } else if self.disk_state() == DiskState::Full {
+            self.freed_bytes = 0;
             let partial = bytes.slice(..bytes.len() / 2);
             self.file_mut(id).written.append(partial);
             self.content_changed(id, false);
@@ -145,9 +151,13 @@ impl Disk for SimDisk {
         let path = &*normalize(path);
         self.check_faults(Operation::Truncate, path)?;
         let id = self.writable_file(Operation::Truncate, path)?;
-        if size > self.file_mut(id).written.size() {
+        let old_size = self.file_mut(id).written.size();
+        if size > old_size {
             let reason = "the file is shorter than that";
             return Err(DiskError::failed(Operation::Truncate, path, reason));
+        }
+        if size == 0 && self.disk_state() == DiskState::Full {
+            self.freed_bytes += old_size.next_multiple_of(BLOCK_BYTES);
         }
         self.truncate_file(id, size);
         Ok(())
@@ -206,6 +216,10 @@ impl Disk for SimDisk {
         let id = self.open(Operation::Read, path)?;
         let bytes = self.file_mut(id).written.read_at(position, length);
         Ok(self.apply_flip(bytes))
+    }
+
+    fn probe(&mut self, operation: Operation, path: &str) -> Result<()> {
+        self.check_omitted_operation(operation, &normalize(path))
     }
 
     fn has_taken_time(&self) -> bool {

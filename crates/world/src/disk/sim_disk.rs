@@ -52,6 +52,8 @@ pub struct SimDisk {
     /// The bit that an injected fault flips in the result of the read in progress.
     pub(super) pending_flip: Option<u64>,
     pub(super) disk_state: DiskState,
+    /// The bytes that emptied files have freed on a full disk, and that no append has used yet.
+    pub(super) freed_bytes: u64,
     /// The I/O latency accumulated since the last call of `take_latency`.
     pub(super) disk_latency: Time,
     /// The number of syncs since the last call of `take_sync_count`.
@@ -121,7 +123,7 @@ impl SimDisk {
 
     /// Makes the disk healthy, full, read-only or slow.
     pub fn set_disk_state(&mut self, disk_state: DiskState) {
-        self.disk_state = disk_state;
+        (self.disk_state, self.freed_bytes) = (disk_state, 0);
     }
 
     pub fn disk_state(&self) -> DiskState {

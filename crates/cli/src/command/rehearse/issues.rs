@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use engine::describe::nodes;
 use invariants::known_failures::KnownFailure;
 use rehearse::diagnose::{Cause, Finding};
-use rehearse::entity_list;
 use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Unavailable, Verdict};
+use rehearse::{DamageKind, entity_list};
 use releases::{Severity, harm};
 use viewer::summary::{Block, Summary, Tone};
 
@@ -18,6 +18,8 @@ use crate::problems::{impact, known_bug_steps};
 pub(crate) const TO_DO: &str = "what to do";
 pub(crate) const COUNTS_NOTE: &str =
     "counts are possibilities, not probabilities: real timing differs";
+const CHECK_FREE_SPACE: &str = "check for free space before any restart: a full disk leaves such a log, and from 4.0 to 4.4.0 a start \
+    on it can erase the log (KAFKA-21629)";
 
 /// How many facts of an issue need no `--verbose`, unless it is a loss.
 const MAX_FACTS: usize = 5;
@@ -333,6 +335,8 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
             "upgrade the brokers first; `--roll-brokers RELEASE` rehearses that"
         }
         Kind::IgnoredProperty(_) => "remove it from server.properties",
+        Kind::Damage(file) if file.kind == DamageKind::TornTail => CHECK_FREE_SPACE,
+        Kind::AllLogsTorn(_) => CHECK_FREE_SPACE,
         Kind::Interrupted => "run the command again, and let it finish",
         _ => return None,
     };
