@@ -65,7 +65,7 @@ fn a_remedy_is_printed_only_if_it_helps_in_a_rerun() {
     // The cut is in effect, and is not why the user is missing.
     assert_says(
         &run("cut 1 2\nrun 1s\nexpect scram-user alice"),
-        &["time does not help"],
+        &["one minute later either"],
         &["heal", "to fix"],
     );
     assert_says(
@@ -111,7 +111,7 @@ fn a_failed_wait_or_bound_says_where_the_time_went() {
     assert_says(
         &output,
         &["until the fetch timeout"],
-        &["gave up", "time does not help"],
+        &["gave up", "one minute later either"],
     );
     assert_says(
         &run("expect scram-user alice"),

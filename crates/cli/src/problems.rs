@@ -4,6 +4,7 @@ mod cluster_state;
 mod failed_line;
 mod impact;
 mod open_fault;
+mod relevance;
 mod time_account;
 mod trial;
 mod workaround;
@@ -35,6 +36,8 @@ pub(crate) struct ProblemDescription {
     pub(crate) event: String,
     /// The invariant that was violated first, and then those that followed.
     pub(crate) invariants: Vec<String>,
+    /// The first violation, if its run is at hand.
+    pub(crate) violation: Option<Box<Violation>>,
     /// The known bugs behind it.
     pub(crate) causes: Vec<String>,
     /// What their remedies have done in a rerun.
@@ -118,6 +121,7 @@ impl ProblemDescription {
         ProblemDescription {
             event: format!("After {}{node}: {}", violation.at, violation.message()),
             invariants: vec![violation.id.to_owned()],
+            violation: Some(Box::new(violation.clone())),
             causes: strings(judgement.causes_of(entry)),
             effects: BTreeMap::new(),
             explanation: explanation.map(str::to_owned),

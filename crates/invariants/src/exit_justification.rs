@@ -40,11 +40,13 @@ impl ExitJustification {
 }
 
 /// The exits with which Kafka refuses a setup on purpose. Without an injected cause they still violate EXIT-1, but they point to the
-/// node's configuration or files, and not to a new bug.
+/// node's configuration or files, and not to a new bug. The observer gives an exit such a reason only if a rule of the release predicts it.
 #[rustfmt::skip]
-const DOCUMENTED_EXITS: [(ExitReason, &str); 6] = [
+const DOCUMENTED_EXITS: [(ExitReason, &str); 8] = [
     (ExitReason::Configuration, "Kafka refuses by design to run with a configuration that is invalid, or does not fit the cluster"),
     (ExitReason::Directories, "Kafka refuses by design a log directory that is not formatted, or that is of another node or cluster"),
+    (ExitReason::BootstrapFiles, "the rules of this release refuse by design a directory with both bootstrap files, or with neither"),
+    (ExitReason::DynamicQuorum, "by design, a dynamic quorum cannot go back to a release before 3.9, which lacks kraft.version 1"),
     (ExitReason::LevelTooNew, "Kafka refuses by design a feature level that is too new for its release"),
     (ExitReason::LevelTooOld, "Kafka refuses by design a feature level that its release no longer supports"),
     (ExitReason::PartitionFolders, "Kafka refuses by design a log directory with a foreign, duplicate or incomplete partition folder"),

@@ -17,6 +17,10 @@ pub enum ExitReason {
     Configuration,
     /// The log directories are not formatted, or belong to another node.
     Directories,
+    /// The release's rules refuse a directory with both bootstrap files, or with neither.
+    BootstrapFiles,
+    /// The node belongs to a dynamic quorum, and its release has only static ones.
+    DynamicQuorum,
     DiskError,
     DamagedFile,
     /// A feature level is below the range that the Kafka release supports.
@@ -120,9 +124,10 @@ impl From<&BootstrapError> for ExitReason {
             BootstrapError::NoMetadataVersion { .. } => ExitReason::NoMetadataVersion,
             BootstrapError::UnknownLevel { reason, .. } => reason.into(),
             BootstrapError::BelowMinimum { .. } => ExitReason::LevelTooOld,
-            BootstrapError::UnknownConfigured(_)
-            | BootstrapError::BothFiles(_)
-            | BootstrapError::MissingFile => ExitReason::Configuration,
+            BootstrapError::UnknownConfigured(_) => ExitReason::Configuration,
+            BootstrapError::BothFiles(_) | BootstrapError::MissingFile => {
+                ExitReason::BootstrapFiles
+            }
         }
     }
 }

@@ -1,15 +1,17 @@
 //! Why a wait or an expectation of a scenario fails, how bad that is, and what to do.
 
+use std::ops::Range;
+
 use determinism::Time;
 use engine::describe::nodes;
 use engine::observer::{JournalEntry, JournalEvent};
 use engine::run::StalledNode;
 use files::symptom::Symptom;
-use itertools::join;
+use itertools::{Itertools as _, join};
 use protocol::message::Errors;
 use records::NodeId;
 use scenario::action::{ClientAction, NodeSelector};
-use scenario::condition::Fact;
+use scenario::condition::{Clause, Fact};
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, Statement, duration};
@@ -17,6 +19,7 @@ use viewer::summary::Block;
 
 use super::cluster_state::ClusterState;
 use super::open_fault::open_faults;
+use super::relevance::{Needs, Relevance};
 use super::sentence;
 use super::time_account;
 use super::trial::{FailedLine, Trial};
@@ -26,6 +29,8 @@ const PATIENCE: Time = Time::from_secs(60);
 /// What only changes the timing of a request.
 const CONTROL: &str = "run 5s";
 const STABLE: &str = "run until stable";
+/// The most stopped nodes of which each is tried by itself, so that only the one that matters is named.
+const MAX_TRIED_ALONE: usize = 4;
 
 /// The steps that say why a line fails, and what to do about it.
 type Advice = Vec<Block>;
@@ -41,8 +46,8 @@ fn advice(cause: &str, fix: Option<&str>) -> Advice {
 struct Remedy {
     cause: String,
     commands: Vec<String>,
-    /// Whether it stands in the way of every change of the metadata, so that it is a cause even if the commands are not enough.
-    is_certain: bool,
+    /// A certain one is a cause even if the commands are not enough.
+    relevance: Relevance,
 }
 
 impl FailedLine<'_> {
@@ -73,19 +78,20 @@ impl FailedLine<'_> {
             Trial::Succeeds(_, journal) => self.account(
                 index,
                 journal,
-                self.time_of(index).map(|began| began + limit),
+                self.time_of(index).map(|began| began..began + limit),
             ),
             _ => None,
         };
         let is_lasting = matches!(trial, Trial::Fails) && !is_bound;
+        let needs = self.needs(index, condition, limit, &trial);
         let advice = match trial {
             // No later event can undo what a bound has counted.
             Trial::Fails if is_bound => None,
             Trial::Succeeds(time, _) => Some(self.lateness(index, condition, time)),
-            Trial::Fails | Trial::Impossible => self.obstacle(index, &state, &wait),
+            Trial::Fails | Trial::Impossible => self.obstacle(index, &state, &needs, &wait),
         };
         let account = account.or_else(|| {
-            let text = "More time does not help: a minute later, it still does not hold.";
+            let text = "It does not hold one minute later either.";
             (is_lasting && advice.is_none()).then(|| text.to_owned())
         });
         let activity = match state.active.first() {
@@ -93,7 +99,10 @@ impl FailedLine<'_> {
                 format!("Node {node} is the active controller")
             }
             Some(_) => "Several controllers take themselves for active".to_owned(),
-            None => "No controller is active, so the metadata cannot change".to_owned(),
+            None if needs.is_about_cluster() => {
+                "No controller is active, so the metadata cannot change".to_owned()
+            }
+            None => "No controller is active".to_owned(),
         };
         let safety = if self.outcome.violations.is_empty() {
             "; no invariant is violated"
@@ -110,6 +119,25 @@ impl FailedLine<'_> {
             .collect()
     }
 
+    /// What the failing clauses of `condition` need. One that comes to hold by itself is not what an obstacle has to explain.
+    fn needs(&self, index: usize, condition: &Condition, limit: Time, whole: &Trial) -> Needs {
+        let clauses = &condition.clauses;
+        let fails_alone = |clause: &&Clause| {
+            let clauses = vec![(*clause).clone()];
+            let wait = Timing::RunUntil(Condition { clauses }, limit + PATIENCE, None);
+            !self.trial(index, &[], &wait.into()).is_success()
+        };
+        let failing: Vec<&Clause> = match whole {
+            Trial::Fails if clauses.len() > 1 => clauses.iter().filter(fails_alone).collect(),
+            _ => Vec::new(),
+        };
+        if failing.is_empty() {
+            Needs::of_clauses(clauses)
+        } else {
+            Needs::of_clauses(failing)
+        }
+    }
+
     /// Where the time went, for a run in which the line holds.
     pub(crate) fn time_of_passing_line(&self) -> Option<String> {
         let index = self
@@ -124,7 +152,7 @@ impl FailedLine<'_> {
         &self,
         index: usize,
         journal: &[JournalEntry],
-        deadline: Option<Time>,
+        line: Option<Range<Time>>,
     ) -> Option<String> {
         let earlier = self.scenario.statements().take(index).enumerate();
         let (last, statement) = earlier
@@ -133,7 +161,7 @@ impl FailedLine<'_> {
         // A command that takes time has elections of its own.
         let is_instant = !matches!(statement.command.value, Command::Timing(_));
         let origin = self.time_of(if is_instant { last } else { last + 1 })?;
-        time_account::account(journal, origin, deadline)
+        time_account::account(journal, origin, line)
     }
 
     /// The advice for a condition that holds after `time`, once the scenario has stopped.
@@ -226,13 +254,18 @@ impl FailedLine<'_> {
                 Some(Remedy {
                     cause: format!("node {id} is not running, so it cannot catch up"),
                     commands: vec![format!("start {id}"), STABLE.to_owned()],
-                    is_certain: true,
+                    // A refusal, or the lack of a leader, ends the request before the node matters.
+                    relevance: if is_refused || state.active.is_empty() {
+                        Relevance::Possible
+                    } else {
+                        Relevance::Certain
+                    },
                 })
             }
             _ => None,
         };
-        let advice = match remedy {
-            Some(remedy) => self.first_that_helps(index, vec![remedy], command),
+        let advice = match self.first_that_helps(index, Vec::from_iter(remedy), command) {
+            Some(advice) => Some(advice),
             // A refusal has its own reason. A line that only needs another moment has no obstacle.
             None if is_refused
                 || self
@@ -241,7 +274,7 @@ impl FailedLine<'_> {
             {
                 None
             }
-            None => self.obstacle(index, &state, command),
+            None => self.obstacle(index, &state, &Needs::of_request(), command),
         };
         let request = action.to_string();
         let start = self.outcome.began.get(index).copied().unwrap_or(0);
@@ -263,24 +296,19 @@ impl FailedLine<'_> {
     }
 
     /// What keeps the cluster from doing what `goal` asks for. Without a remedy, `goal` fails in the place of the statement at `index`.
-    fn obstacle(&self, index: usize, state: &ClusterState, goal: &Command) -> Option<Advice> {
-        let start = |ids: &[NodeId]| format!("start {}", join(ids, " "));
-        let mut remedies = Vec::new();
-        let exited: Vec<_> = state.exited.iter().copied().collect();
-        remedies.extend(exited.first().map(|first| Remedy {
-            cause: format!(
-                "{} exited without being stopped; node {first}: {}",
-                nodes(&exited),
-                state.down[first]
-            ),
-            commands: vec![start(&exited)],
-            is_certain: true,
-        }));
+    fn obstacle(
+        &self,
+        index: usize,
+        state: &ClusterState,
+        needs: &Needs,
+        goal: &Command,
+    ) -> Option<Advice> {
+        let mut remedies = Vec::from_iter(exited_nodes(state, needs));
         let voters: Vec<NodeId> = state.voters.difference(&state.up).copied().collect();
         remedies.extend(state.lost_quorum().map(|cause| Remedy {
             cause,
-            commands: vec![start(&voters)],
-            is_certain: true,
+            commands: start(&voters),
+            relevance: needs.lost_quorum(),
         }));
         let all = state.up.iter().chain(state.down.keys()).copied().collect();
         let earlier = self
@@ -289,33 +317,34 @@ impl FailedLine<'_> {
             .into_iter()
             .take_while(|statement| !self.is_failed(statement));
         let faults = open_faults(earlier.map(|statement| &statement.command.value), &all);
-        remedies.extend(faults.iter().map(|(fault, end)| Remedy {
-            cause: format!("`{fault}` is still in effect"),
-            commands: vec![(*end).to_owned()],
-            is_certain: false,
+        remedies.extend(faults.iter().map(|(faults, end)| {
+            let faults = faults.iter().map(|fault| format!("`{fault}`"));
+            let faults = faults.unique().collect_vec();
+            let verb = if faults.len() == 1 { "is" } else { "are" };
+            Remedy {
+                cause: format!("{} {verb} still in effect", faults.join(" and ")),
+                commands: vec![(*end).to_owned()],
+                relevance: needs.open_fault(),
+            }
         }));
         let down: Vec<NodeId> = state.down.keys().copied().collect();
-        remedies.extend(self.replaced_voter(&down));
-        remedies.extend((!down.is_empty() && exited.is_empty()).then(|| Remedy {
-            cause: format!(
-                "{} {} down",
-                nodes(&down),
-                if down.len() == 1 { "is" } else { "are" }
-            ),
-            commands: vec![start(&down)],
-            is_certain: false,
-        }));
+        remedies.extend(
+            self.replaced_voter(&down)
+                .filter(|_| needs.is_about_cluster()),
+        );
+        remedies.extend(stopped_nodes(state, needs));
         self.first_that_helps(index, remedies, goal)
-            .or_else(|| self.refusal())
+            .or_else(|| self.refusal().filter(|_| needs.is_about_cluster()))
     }
 
     /// The first remedy after which `goal` succeeds in a rerun, or else the first certain cause.
     fn first_that_helps(
         &self,
         index: usize,
-        remedies: Vec<Remedy>,
+        mut remedies: Vec<Remedy>,
         goal: &Command,
     ) -> Option<Advice> {
+        remedies.retain(|remedy| remedy.relevance != Relevance::No);
         let helps = |remedy: &&Remedy| self.trial(index, &remedy.commands, goal).is_success();
         if let Some(remedy) = remedies.iter().find(helps) {
             let lines = join(
@@ -332,7 +361,7 @@ impl FailedLine<'_> {
         }
         remedies
             .into_iter()
-            .find(|remedy| remedy.is_certain)
+            .find(|remedy| remedy.relevance == Relevance::Certain)
             .map(|remedy| advice(&remedy.cause, None))
     }
 
@@ -350,7 +379,7 @@ impl FailedLine<'_> {
         (error.error == Errors::INVALID_VOTER_KEY).then(|| Remedy {
             cause: format!("node {node} cannot vote, because the voter set has another directory id for it, and the voters that run are no majority"),
             commands: starts.chain([STABLE.to_owned()]).chain(changes).collect(),
-            is_certain: false,
+            relevance: Relevance::Possible,
         })
     }
 
@@ -379,6 +408,49 @@ impl FailedLine<'_> {
     }
 }
 
+fn start(ids: &[NodeId]) -> Vec<String> {
+    vec![format!("start {}", join(ids, " "))]
+}
+
+/// The nodes that have exited, as far as they can matter.
+fn exited_nodes(state: &ClusterState, needs: &Needs) -> Option<Remedy> {
+    let relevance = |id: &NodeId| {
+        let is_missing_voter = state.voters.contains(id) && state.lost_quorum().is_some();
+        let as_voter = is_missing_voter.then(|| needs.lost_quorum());
+        needs.down_node(*id).max(as_voter.unwrap_or(Relevance::No))
+    };
+    let exited = state.exited.iter().copied().max_set_by_key(relevance);
+    let first = exited.first()?;
+    Some(Remedy {
+        cause: format!(
+            "{} exited without being stopped; node {first}: {}",
+            nodes(&exited),
+            state.down[first]
+        ),
+        commands: start(&exited),
+        relevance: relevance(first),
+    })
+}
+
+/// The nodes that were stopped or killed, as far as they can matter: each by itself, then those that are certain to, and then all.
+fn stopped_nodes(state: &ClusterState, needs: &Needs) -> Vec<Remedy> {
+    let relevance = |id: &NodeId| needs.down_node(*id);
+    let matters = |id: &NodeId| !state.exited.contains(id) && relevance(id) != Relevance::No;
+    let all: Vec<NodeId> = state.down.keys().copied().filter(matters).collect();
+    let strongest = all.iter().copied().max_set_by_key(relevance);
+    let remedy = |ids: Vec<NodeId>| {
+        let verb = if ids.len() == 1 { "is" } else { "are" };
+        Some(Remedy {
+            relevance: ids.iter().map(relevance).min()?,
+            cause: format!("{} {verb} down", nodes(&ids)),
+            commands: start(&ids),
+        })
+    };
+    let alone = strongest.iter().take(MAX_TRIED_ALONE).map(|id| vec![*id]);
+    let groups = alone.chain([strongest.clone(), all]).unique();
+    groups.filter_map(remedy).collect()
+}
+
 /// A feature level needs a release with that level on every node.
 fn old_nodes(state: &ClusterState) -> Option<Remedy> {
     let newest = state.releases.values().max()?;
@@ -394,7 +466,7 @@ fn old_nodes(state: &ClusterState) -> Option<Remedy> {
             nodes(&old)
         ),
         commands: vec![format!("roll {} to {newest}", join(&old, " "))],
-        is_certain: false,
+        relevance: Relevance::Possible,
     })
 }
 

@@ -75,6 +75,7 @@ pub(super) fn exit_remedy(breach: &Breach) -> Option<&'static str> {
         (Some(OtherCluster), _) | (None, ExitReason::Directories) => {
             "Give the node a directory that is formatted with its node id and the cluster's id."
         }
+        (None, ExitReason::DynamicQuorum) => "Start the node on 3.9 or later.",
         (None, ExitReason::LevelTooOld) => {
             "Raise the level on the old release, wait until every node has written a snapshot, and then upgrade."
         }

@@ -18,11 +18,11 @@ const WORKS: &str = "disk all works";
 type Targets = Option<BTreeSet<(NodeId, NodeId)>>;
 type Side<'a> = &'a [Spanned<NodeSelector>];
 
-/// Of each kind, the last fault among `commands` that no later one may have ended, and the command that ends it. `all` has the nodes.
+/// Of each kind, the faults among `commands` that no later one may have ended, and the command that ends them. `all` has the nodes.
 pub(super) fn open_faults<'a>(
     commands: impl Iterator<Item = &'a Command>,
     all: &BTreeSet<NodeId>,
-) -> Vec<(&'a Command, &'static str)> {
+) -> Vec<(Vec<&'a Command>, &'static str)> {
     let mut open: Vec<(&'static str, &Command, Targets)> = Vec::new();
     for command in commands {
         match effect(command.deferred().unwrap_or(command), all) {
@@ -43,10 +43,12 @@ pub(super) fn open_faults<'a>(
             _ => {}
         }
     }
-    let last = ENDS
-        .iter()
-        .filter_map(|end| open.iter().rfind(|(kind, ..)| kind == end));
-    last.map(|(end, fault, _)| (*fault, *end)).collect()
+    let of_kind = |end| {
+        let faults = open.iter().filter(|(kind, ..)| *kind == end);
+        let faults: Vec<_> = faults.map(|(_, fault, _)| *fault).collect();
+        (!faults.is_empty()).then_some((faults, end))
+    };
+    ENDS.into_iter().filter_map(of_kind).collect()
 }
 
 /// The kind of fault that a command concerns, whether it begins or ends it, and where.

@@ -1,6 +1,7 @@
 //! Says where the time of a failover went, in Kafka's terms.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use determinism::Time;
 use engine::observer::{JournalEntry, JournalEvent};
@@ -79,37 +80,45 @@ fn seconds(time: Time) -> String {
     )
 }
 
-/// The account of the election after `origin`; `None` if there is none. `deadline` is when the failed line ended.
+/// The account of the election after `origin`; `None` if there is none. If `line`, the time of a failed line, begins after that
+/// election, the election is not where its time went.
 pub(super) fn account(
     journal: &[JournalEntry],
     origin: Time,
-    deadline: Option<Time>,
+    line: Option<Range<Time>>,
 ) -> Option<String> {
-    let mut since = origin;
-    let parts = milestones(journal, origin)
-        .into_iter()
-        .map(|(at, milestone)| {
-            let time = seconds(at.since(std::mem::replace(&mut since, at)));
-            match milestone {
-                Milestone::FetchTimeout(node) => {
-                    format!("{time} until the fetch timeout of node {node}")
-                }
-                Milestone::Standing(node) => format!("{time} until node {node} seeks votes"),
-                Milestone::Retry(lost) => match lost[..] {
-                    [(epoch, 2..)] => {
-                        format!("a split vote in epoch {epoch}, and {time} of back-off")
-                    }
-                    [(epoch, _)] => format!("no majority in epoch {epoch}, and {time} of back-off"),
-                    _ => format!("{time} for {} epochs without a winner", lost.len()),
-                },
-                Milestone::Elected(node, epoch) => {
-                    format!("{time} for the election of node {node} in epoch {epoch}")
-                }
-                Milestone::Active => format!("{time} until it is active"),
+    let (mut since, milestones) = (origin, milestones(journal, origin));
+    if let (Some((end, Milestone::Active)), Some(line)) = (milestones.last(), &line)
+        && *end <= line.start
+    {
+        return None;
+    }
+    let parts = milestones.into_iter().map(|(at, milestone)| {
+        let time = seconds(at.since(std::mem::replace(&mut since, at)));
+        match milestone {
+            Milestone::FetchTimeout(node) => {
+                format!("{time} until the fetch timeout of node {node}")
             }
-        });
+            Milestone::Standing(node) => format!("{time} until node {node} seeks votes"),
+            Milestone::Retry(lost) => match lost[..] {
+                [(epoch, 2..)] => {
+                    format!("a split vote in epoch {epoch}, and {time} of back-off")
+                }
+                [(epoch, _)] => format!("no majority in epoch {epoch}, and {time} of back-off"),
+                _ => format!("{time} for {} epochs without a winner", lost.len()),
+            },
+            Milestone::Elected(node, epoch) => {
+                format!("{time} for the election of node {node} in epoch {epoch}")
+            }
+            Milestone::Active => format!("{time} until it is active"),
+        }
+    });
     let parts = join(parts, "; ");
-    let limit = deadline
-        .map_or_default(|at| format!(" The line gave up after {}.", seconds(at.since(origin))));
+    let limit = line.map_or_default(|line| {
+        format!(
+            " The line gave up after {}.",
+            seconds(line.end.since(origin))
+        )
+    });
     (!parts.is_empty()).then(|| format!("After the last command: {parts}.{limit}"))
 }

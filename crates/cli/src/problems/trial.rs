@@ -21,7 +21,7 @@ pub(super) enum Trial {
     /// The goal was reached, this long after the kept lines, and nothing else has gone wrong. It has the events of the run.
     Succeeds(Time, Vec<JournalEntry>),
     Fails,
-    /// The scenario cannot be run again.
+    /// The scenario cannot be run again, or a line cannot be executed.
     Impossible,
 }
 
@@ -64,7 +64,7 @@ impl FailedLine<'_> {
             scenario.lines.push(ScenarioLine::Statement(statement));
         }
         let Some(after) = self.rerun(&scenario) else {
-            return Trial::Fails;
+            return Trial::Impossible;
         };
         let has_failed = after
             .failures

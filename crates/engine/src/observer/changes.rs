@@ -105,6 +105,14 @@ impl Observer {
         self.record_with_data(now, Some(node), event, data);
     }
 
+    pub(crate) fn record_formatter(&mut self, node: NodeId, release: releases::Release) {
+        self.disks
+            .formatters
+            .entry(node)
+            .or_default()
+            .insert(release);
+    }
+
     pub(crate) fn record_cluster_id(&mut self, node: NodeId, id: &str) {
         self.disks.cluster_ids.insert(node, id.to_owned());
     }

@@ -36,6 +36,8 @@ pub(super) struct DiskChanges {
     /// The nodes that may overwrite their changed files once they are part of the quorum again.
     pub(super) recovering_nodes: BTreeSet<NodeId>,
     pub(super) cluster_ids: BTreeMap<NodeId, String>,
+    /// The releases whose storage tools have formatted each node.
+    pub(super) formatters: BTreeMap<NodeId, BTreeSet<releases::Release>>,
     /// Whether a command has edited files on any disk. From then on, an imported disk may be a copy of an edited one.
     has_edits: bool,
     /// The state of each node's files when a process first caught up after they were changed.

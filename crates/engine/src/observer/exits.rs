@@ -124,6 +124,7 @@ impl MachineObserver<'_> {
         {
             damage.extend([Damage::Election, Damage::Content]);
         }
+        let reason = self.examine_refusal(state, reason, &levels);
         let is_refused_start = matches!(down, DownReason::Refused(_));
         if is_refused_start && has_empty_legacy_file(machine) {
             self.begin_precondition(Precondition::EmptyLegacyFile);

@@ -14,7 +14,7 @@ use super::log_reader;
 /// Feature levels, oldest first.
 pub(super) type Levels = Vec<(String, i16)>;
 
-fn level_in(record: &VersionedRecord) -> Option<(String, i16)> {
+pub(super) fn level_in(record: &VersionedRecord) -> Option<(String, i16)> {
     match &record.record {
         MetadataRecord::FeatureLevel(level) => Some((level.name.clone(), level.feature_level)),
         _ => None,

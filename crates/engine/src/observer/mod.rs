@@ -36,6 +36,7 @@ mod observer;
 mod process_views;
 mod quorum_history;
 mod rechecks;
+mod refusals;
 mod state_checks;
 mod stored_voters;
 mod strict;

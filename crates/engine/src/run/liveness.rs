@@ -441,12 +441,17 @@ impl Run {
         let journal = self.observer.journal().iter().rev();
         let mut recent =
             journal.take_while(|entry| self.now().since(entry.at) <= CRASH_LOOP_WINDOW);
-        let current_exit = self.machines().find_map(Machine::exit_reason);
-        current_exit.or_else(|| {
+        let has_exited = |machine: &Machine| Some((Some(machine.id()), machine.exit_reason()?));
+        let (node, reported) = self.machines().find_map(has_exited).or_else(|| {
             recent.find_map(|entry| match entry.data {
-                EventData::Exit(reason) => reason,
+                EventData::Exit(reason) => Some((entry.node, reason?)),
                 _ => None,
             })
-        })
+        })?;
+        // The observer has examined whether the release's rules predict the reported reason.
+        let mut exits = self.observer.invariants().process_exits().iter();
+        let last = exits.rfind(|exit| exit.violation.node == node);
+        last.and_then(|exit| exit.violation.breach.exit_reason())
+            .or(Some(reported))
     }
 }

@@ -30,7 +30,9 @@ impl MatrixCell {
         accepted: Option<&AcceptedBugs>,
     ) -> Result<Self, Diagnosis> {
         let mut report = scenario.run(jar_releases, &Options::default())?;
-        if only_refuses_the_disk(&report.outcome.judgement) {
+        // No release refuses by design what its own tool has formatted.
+        let is_own_disk = scenario.disk.formatter() == Some(scenario.server);
+        if !is_own_disk && only_refuses_the_disk(&report.outcome.judgement) {
             scenario.expect_exit();
             report = scenario.run(jar_releases, &Options::default())?;
         }

@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 
 use engine::describe::{counted, shell};
 use engine::judge::Status;
-use engine::observer::{BootstrapOutcome, Difference, EventData, JournalEvent};
+use engine::observer::{BootstrapItem, BootstrapOutcome, Difference, EventData, JournalEvent};
 use engine::playback::Mismatch;
 use invariants::Violation;
 use itertools::Itertools as _;
+use records::feature::METADATA_VERSION;
 use releases::{Severity, harm};
-use scenario::condition::{Clause, Entity, Fact};
+use scenario::condition::{Clause, Entity, Fact, Polarity};
 use scenario::{Command, Span, old};
 use search::ScenarioInputs;
 use similar::{Algorithm, ChangeTag, capture_diff_slices, group_diff_ops};
@@ -382,13 +383,14 @@ fn failed_line(
     };
     let bootstrap = &report.outcome.bootstrap;
     let condition = statement.and_then(|statement| statement.command.value.condition());
-    let is_about_bootstrap = |clause: &Clause| match &clause.fact {
-        Fact::Exists(entity, _) => matches!(**entity, Entity::ScramUser { .. }),
-        fact => matches!(fact, Fact::Feature(..) | Fact::MetadataVersion(..)),
-    };
     let follows_from_loss = bootstrap.exited.is_empty()
         && bootstrap_loss(report, bootstrap).is_some()
-        && condition.is_some_and(|condition| condition.clauses.iter().any(is_about_bootstrap));
+        && condition.is_some_and(|condition| {
+            condition
+                .clauses
+                .iter()
+                .any(|clause| needs_lost_record(clause, bootstrap))
+        });
     let mut steps = match (follows_from_loss, is_first) {
         (true, _) => vec![Block::step(
             "to fix",
@@ -415,6 +417,24 @@ fn failed_line(
         line: Some(failure.span.clone()),
         ..Finding::of_line(gist, summary)
     }
+}
+
+/// Whether the clause asks for a user or a feature level whose formatted record was not committed.
+fn needs_lost_record(clause: &Clause, bootstrap: &BootstrapOutcome) -> bool {
+    let is_needed = |item: &BootstrapItem| match (&clause.fact, item) {
+        (Fact::Exists(entity, _), BootstrapItem::ScramUser(user)) => {
+            matches!(&**entity, Entity::ScramUser { name, .. } if name == user)
+        }
+        (Fact::Feature(name, level, _), BootstrapItem::Feature(feature, formatted)) => {
+            (name, level) == (feature, formatted)
+        }
+        (Fact::MetadataVersion(..), BootstrapItem::Feature(name, _)) => name == METADATA_VERSION,
+        _ => false,
+    };
+    clause.polarity == Polarity::Positive
+        && bootstrap.differences.iter().any(|difference| {
+            matches!(difference, Difference::Lost(item) | Difference::Replaced(item, _) if is_needed(item))
+        })
 }
 
 fn difference(report: &RunReport, text: &str, mismatch: &Mismatch) -> Finding {

@@ -185,6 +185,7 @@ impl Run {
         self.observer
             .bootstraps
             .on_format(id, if is_legacy { &legacy } else { &checkpoint });
+        self.observer.record_formatter(id, rules.release);
         let records = [legacy, checkpoint].concat();
         let disk = FormattedDisk {
             given_voters: &requested_voters,

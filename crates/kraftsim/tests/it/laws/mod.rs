@@ -5,3 +5,4 @@ mod varied;
 mod acceptance;
 mod every_run;
 mod unchecked;
+mod causes;
