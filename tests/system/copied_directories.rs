@@ -76,7 +76,7 @@ fn a_data_path_without_a_log_directory_is_an_error() {
     let empty = folder.path().display().to_string();
     for data in [format!("1={empty}"), "1=no/such/place".to_owned()] {
         let output = rehearse(&configs[..1], &[data]);
-        assert_eq!((output.code, output.out.as_str()), (2, ""), "{output:?}");
+        crate::support::assert_bad_input(&output, "no log directory");
     }
     let unconfigured_node_data = format!("7={}", data_dir(1));
     let output = rehearse(&configs[..1], &[unconfigured_node_data]);

@@ -117,11 +117,11 @@ fn a_report_replaces_an_earlier_one_but_no_other_file() {
         let later = folder.read("a.html");
         assert!(later != earlier && !runs(&later).is_empty(), "{command}");
     }
-    let earlier = folder.read("a.html");
     folder.write("bad.scenario", "no such command\n");
     let output = folder.run("run @bad.scenario --report @a.html");
-    output.assert_err(2, "the earlier report remains");
-    assert_eq!(folder.read("a.html"), earlier);
+    output.assert_err(2, "--report shows no run");
+    let page = folder.read("a.html");
+    assert!(page.contains("bad.scenario:1") && runs(&page).is_empty());
 }
 
 #[test]

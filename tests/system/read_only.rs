@@ -57,7 +57,7 @@ fn a_missing_directory_requires_the_unformatted_flag() {
 
     fs::remove_dir_all(&data).unwrap();
     let output = run_cli(&rehearse);
-    assert_eq!((output.code, output.out.as_str()), (2, ""));
+    crate::support::assert_bad_input(&output, rehearse);
     assert_contains(&output.err, "does not exist");
     assert_contains(&output.err, "--unformatted 1");
 

@@ -76,10 +76,15 @@ pub(crate) fn fact_table(name: &str) -> Vec<BTreeMap<String, String>> {
     rows.map(|row| header.clone().zip(row).collect()).collect()
 }
 
-/// Asserts that a command exited with status 2 and an empty stdout. `context` identifies the case in a failure.
+/// Asserts that a command exited with status 2, and printed at most the JSON of its error. `context` identifies the case in a failure.
 #[track_caller]
 pub(crate) fn assert_bad_input(output: &CliOutput, context: impl std::fmt::Debug) {
-    let is_rejected = output.code == 2 && output.out.is_empty();
+    let has_only_error = || {
+        let document = output.json();
+        let keys = document.as_object().unwrap().keys();
+        keys.eq(["passed", "result", "results", "known_bugs_hit", "errors"])
+    };
+    let is_rejected = output.code == 2 && (output.out.is_empty() || has_only_error());
     assert!(is_rejected, "{context:?}: {output:?}");
 }
 

@@ -123,7 +123,7 @@ fn rehearse_rejects_a_node_with_unreadable_files() {
             create_entry(&path);
             let output = rehearse(&config);
             let case = format!("{description} at {file_name}: {output:?}");
-            assert_eq!((output.code, output.out.as_str()), (2, ""), "{case}");
+            crate::support::assert_bad_input(&output, &case);
             let first = output.err.lines().next().unwrap_or_default();
             assert!(first.contains("could not be read completely"), "{case}");
             assert_contains(&output.err, &format!("{}: ", path.display()));

@@ -6,7 +6,9 @@ use clap::{CommandFactory as _, FromArgMatches as _};
 use files::invisible::Invisible;
 use terminal::guard::{Guard, Stream};
 use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
+use viewer::summary::{Block, Summary, Tone};
 
+use crate::verdict::{Ending, Requested};
 use crate::{cli, command, help};
 
 /// Runs a command line, whose first argument is the program name, and writes its output to `console`.
@@ -40,16 +42,36 @@ where
         }
     };
     let root = help::customize_subcommands(cli::Cli::command());
-    let matches = help::grouped(root, &args).try_get_matches_from(args);
-    match matches.and_then(|matches| cli::Cli::from_arg_matches(&matches)) {
+    let matches = help::grouped(root, &args).try_get_matches_from(&args);
+    let parsed = matches.and_then(|matches| cli::Cli::from_arg_matches(&matches));
+    match &parsed {
         // `collect` writes a binary archive, so it bypasses the `Guard`, which escapes control characters and ignores a closed pipe.
         Ok(cli) if matches!(cli.command, cli::CliCommand::Collect(_)) => {
             let mut raw_console = Console::new(&mut *console.out, &mut err, console.style);
-            finish(cli.command.run(&mut raw_console), &mut raw_console)
+            return finish(cli.command.run(&mut raw_console), &mut raw_console);
         }
-        Ok(cli) => finish(cli.command.run(&mut guarded), &mut guarded),
-        Err(error) => print_clap_message(&error, &mut guarded),
+        Err(help) if !help.use_stderr() => return print_clap_message(help, &mut guarded),
+        _ => {}
     }
+    let requested = Requested::by(args.get(1..).unwrap_or_default());
+    requested.begin();
+    let result = match parsed {
+        Ok(cli) => cli.command.run(&mut guarded),
+        Err(error) => Ok(print_clap_message(&error, &mut guarded)),
+    };
+    let known_count = guarded.errors.len();
+    let (exit, errors) = (finish(result, &mut guarded), guarded.errors);
+    let ending = Ending {
+        exit,
+        is_aborted: errors.len() > known_count,
+        errors,
+        has_output: out.is_used(),
+    };
+    requested.end(
+        &mut Console::new(&mut out, &mut err, console.style),
+        &ending,
+    );
+    exit
 }
 
 /// Flushes standard output, prints the command's error if there is one, and returns the exit status.
@@ -66,6 +88,7 @@ fn finish(result: Result<Exit, CommandError>, console: &mut Console) -> Exit {
     // A failed write to standard error cannot be reported.
     let text = Layout::new(Style::Plain).blocks(&[diagnosis.to_block()]);
     let _ = console.err.write_all(text.as_bytes());
+    console.errors.push(diagnosis.to_summary());
     Exit::BadInput
 }
 
@@ -83,6 +106,7 @@ fn print_clap_message(error: &clap::Error, console: &mut Console) -> Exit {
         if let Some((at, found)) = console.typed.iter().enumerate().skip(1).find_map(invisible) {
             let _ = writeln!(console.err, "note: argument {at} has {found}");
         }
+        console.errors.push(usage_error(&rendered.to_string()));
         return Exit::BadInput;
     }
     let result = console
@@ -90,6 +114,14 @@ fn print_clap_message(error: &clap::Error, console: &mut Console) -> Exit {
         .write_all(text.as_bytes())
         .map_err(CommandError::from);
     finish(result.map(|()| Exit::Success), console)
+}
+
+/// The first line of clap's text is the message.
+fn usage_error(text: &str) -> Summary {
+    let mut lines = text.lines().filter(|line| !line.is_empty());
+    let message = lines.next().unwrap_or_default();
+    Summary::new(Tone::Bad, "error", message.trim_start_matches("error: "))
+        .with(Block::lines(lines))
 }
 
 /// clap wraps only its help, and an error can list all releases.

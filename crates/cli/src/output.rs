@@ -15,7 +15,7 @@ pub(crate) fn reject(
     console: &mut Console,
     problem: &LocatedProblem,
 ) -> Result<Exit, CommandError> {
-    write!(console.err, "{}", problem.render(console.style))?;
+    console.print_error(problem.to_summary())?;
     Ok(Exit::BadInput)
 }
 

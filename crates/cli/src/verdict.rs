@@ -1,8 +1,10 @@
 //! Turns a [`Batch`] into the first line, the output and the exit status of a command.
 
+mod errors;
 mod file;
 pub(crate) mod junit;
 mod markdown;
+mod requested;
 
 use std::path::PathBuf;
 
@@ -15,7 +17,9 @@ use serde_json::Value;
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 use viewer::summary::{Block, Summary, Tone};
 
+use self::errors::ErrorDocument;
 use self::junit::Case;
+pub(crate) use self::requested::{Ending, Requested};
 use crate::accept::known_bugs_document;
 use crate::output::strings;
 use crate::output_args::{OutputArgs, OutputFormat};
@@ -41,7 +45,7 @@ pub struct VerdictArgs {
 /// What a command has found.
 pub(crate) struct CommandOutcome<'a> {
     /// The name of the subcommand.
-    pub(crate) command: &'static str,
+    pub(crate) command: &'a str,
     pub(crate) batch: &'a Batch,
     /// That of the batch, unless some input was bad, or the command gives its statuses another meaning.
     pub(crate) exit: Exit,
@@ -53,7 +57,7 @@ pub(crate) struct CommandOutcome<'a> {
 }
 
 impl<'a> CommandOutcome<'a> {
-    pub(crate) fn new(command: &'static str, batch: &'a Batch, summary: &'a Summary) -> Self {
+    pub(crate) fn new(command: &'a str, batch: &'a Batch, summary: &'a Summary) -> Self {
         CommandOutcome {
             command,
             batch,
@@ -66,10 +70,6 @@ impl<'a> CommandOutcome<'a> {
 
     pub(crate) fn accepting(self, accept: &'a [&'static str]) -> Self {
         CommandOutcome { accept, ..self }
-    }
-
-    fn result(&self) -> Option<RunResult> {
-        self.batch.result().filter(|_| self.exit != Exit::BadInput)
     }
 
     /// The accepted known bugs that no run has hit.
@@ -117,6 +117,64 @@ struct Document<D> {
     batch: BatchDocument,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unused_accept: Vec<&'static str>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    errors: Vec<ErrorDocument>,
+}
+
+/// Renders a verdict and the errors of its command in the forms besides the text, which has the errors on standard error.
+struct Forms<'a> {
+    verdict: &'a CommandOutcome<'a>,
+    errors: &'a [Summary],
+    /// The summary with the errors.
+    summary: Summary,
+}
+
+impl<'a> Forms<'a> {
+    fn of(verdict: &'a CommandOutcome<'a>, mut summary: Summary, errors: &'a [Summary]) -> Self {
+        summary.extend(errors.iter().cloned());
+        Forms {
+            verdict,
+            errors,
+            summary,
+        }
+    }
+
+    fn exit(&self) -> Exit {
+        self.verdict
+            .exit
+            .max(Exit::bad_input_if(self.errors.len() as u64))
+    }
+
+    fn result(&self) -> Option<RunResult> {
+        self.verdict
+            .batch
+            .result()
+            .filter(|_| self.exit() != Exit::BadInput)
+    }
+
+    fn document<D>(&self, own: D, unused_accept: Vec<&'static str>) -> Document<D> {
+        Document {
+            own,
+            batch: BatchDocument {
+                passed: self.exit() == Exit::Success,
+                result: self.result(),
+                ..BatchDocument::of(self.verdict.batch)
+            },
+            unused_accept,
+            errors: self.errors.iter().map(ErrorDocument::of).collect(),
+        }
+    }
+
+    fn junit(&self) -> String {
+        let mut cases = self.verdict.cases.clone();
+        cases.extend(self.errors.iter().map(errors::test_case));
+        let whole = (self.verdict.command, self.result(), self.exit());
+        junit::render(whole, &cases, &self.summary)
+    }
+
+    fn markdown(&self) -> String {
+        markdown::render(&self.summary)
+    }
 }
 
 impl VerdictArgs {
@@ -200,34 +258,24 @@ impl VerdictArgs {
             ))
         });
         let summary = verdict.summary.clone().with_all(note);
-        let whole = (verdict.command, verdict.result(), verdict.exit);
-        let xml = || junit::render(whole, &verdict.cases, &summary);
+        let errors = console.errors.clone();
+        let forms = Forms::of(verdict, summary.clone(), &errors);
         if self.is_json() {
-            let batch = BatchDocument {
-                passed: verdict.exit == Exit::Success,
-                result: verdict.result(),
-                ..BatchDocument::of(verdict.batch)
-            };
-            let document = Document {
-                own: document(),
-                batch,
-                unused_accept,
-            };
-            files::json::print(console, &document)?;
+            files::json::print(console, &forms.document(document(), unused_accept))?;
         } else if self.junit == Some(None) {
-            write!(console.out, "{}", xml())?;
+            write!(console.out, "{}", forms.junit())?;
         } else if self.markdown == Some(None) {
-            write!(console.out, "{}", markdown::render(&summary))?;
+            write!(console.out, "{}", forms.markdown())?;
         } else {
             console.print(&summary, self.detail())?;
         }
         if let Some(Some(path)) = &self.junit {
-            file::JUNIT.save(path, &xml())?;
+            file::JUNIT.save(path, &forms.junit())?;
         }
         if let Some(Some(path)) = &self.markdown {
-            file::MARKDOWN.save(path, &markdown::render(&summary))?;
+            file::MARKDOWN.save(path, &forms.markdown())?;
         }
-        Ok(verdict.exit)
+        Ok(forms.exit())
     }
 }
 

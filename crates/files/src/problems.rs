@@ -25,15 +25,22 @@ impl LocatedProblem {
 
     /// The formatted error, with a trailing newline.
     pub fn render(&self, style: Style) -> String {
-        render(&self.name, &self.text, &self.problem, style)
+        Layout::new(style).summary(&self.to_summary())
+    }
+
+    pub fn to_summary(&self) -> Summary {
+        summary(&self.name, &self.text, &self.problem)
     }
 }
 
 /// Formats an error for a terminal or a file, with a trailing newline.
 pub fn render(name: &str, text: &str, problem: &Problem, style: Style) -> String {
+    Layout::new(style).summary(&summary(name, text, problem))
+}
+
+fn summary(name: &str, text: &str, problem: &Problem) -> Summary {
     let help = problem.suggestion.iter();
-    let error = Summary::new(Tone::Bad, "error", &problem.message)
+    Summary::new(Tone::Bad, "error", &problem.message)
         .with(Block::snippet(name, text, problem.span.clone()))
-        .with_all(help.map(|suggestion| Block::step("help:", suggestion)));
-    Layout::new(style).summary(&error)
+        .with_all(help.map(|suggestion| Block::step("help:", suggestion)))
 }

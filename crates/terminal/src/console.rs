@@ -16,6 +16,9 @@ pub struct Console<'a> {
     pub style: Style,
     /// The command-line arguments as the user typed them, including the program name. Empty if there is no command line.
     pub typed: Vec<String>,
+    /// The errors that have been printed, which the other forms of the verdict repeat.
+    #[doc(hidden)]
+    pub errors: Vec<Summary>,
 }
 
 impl<'a> Console<'a> {
@@ -26,6 +29,7 @@ impl<'a> Console<'a> {
             err,
             style,
             typed: Vec::new(),
+            errors: Vec::new(),
         }
     }
 
@@ -44,6 +48,13 @@ impl<'a> Console<'a> {
     pub fn print_aside(&mut self, summary: &Summary, detail: Detail) -> io::Result<()> {
         let layout = Layout::new(Style::Plain).with_detail(detail);
         self.err.write_all(layout.summary(summary).as_bytes())
+    }
+
+    /// Prints an error in the usage or the input to standard error.
+    pub fn print_error(&mut self, error: Summary) -> io::Result<()> {
+        let text = Layout::new(self.style).summary(&error);
+        self.errors.push(error);
+        self.err.write_all(text.as_bytes())
     }
 
     /// Prints blocks that have no headline, such as a listing.

@@ -91,13 +91,16 @@ impl Diagnosis {
 
     /// The error as a block, which a [`Layout`](crate::Layout) wraps.
     pub fn to_block(&self) -> Block {
+        self.to_summary().into()
+    }
+
+    /// The error as a summary. Its only [`Block::Command`] is the location.
+    pub fn to_summary(&self) -> Summary {
         let steps = self.parts().map(|(label, text)| match label {
             "at:" => Block::command(label, text),
             _ => Block::step(label, text),
         });
-        Summary::new(Tone::Bad, "error", &self.message)
-            .with_all(steps)
-            .into()
+        Summary::new(Tone::Bad, "error", &self.message).with_all(steps)
     }
 
     /// The lines below the description. Of several lines of one kind, only the first has a label.

@@ -24,6 +24,7 @@ pub struct Guard<'a> {
     stream: Stream,
     style: Style,
     is_closed: bool,
+    is_used: bool,
     /// The buffered start of an incomplete UTF-8 character or colour sequence.
     pending: Vec<u8>,
 }
@@ -38,8 +39,14 @@ impl<'a> Guard<'a> {
             stream,
             style,
             is_closed: false,
+            is_used: false,
             pending: Vec::new(),
         }
+    }
+
+    /// Whether anything has been written.
+    pub fn is_used(&self) -> bool {
+        self.is_used
     }
 
     fn forward(&mut self, bytes: &[u8]) -> io::Result<()> {
@@ -121,6 +128,7 @@ fn match_colour(bytes: &[u8]) -> ColourMatch {
 
 impl Write for Guard<'_> {
     fn write(&mut self, buf: &[u8]) -> io::Result<usize> {
+        self.is_used |= !buf.is_empty();
         let joined;
         let bytes = if self.pending.is_empty() {
             buf

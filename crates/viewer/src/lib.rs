@@ -106,10 +106,20 @@ pub fn has_simulator() -> bool {
     !SIMULATOR.is_empty()
 }
 
+const HEAD: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
+    <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n<title>kraftsim</title>\n";
+
+/// The report of a command that has no run to show. `text` says why.
+pub fn report_without_runs(text: &str) -> String {
+    let lines: Vec<String> = text.lines().map(html::escape_html).collect();
+    format!(
+        "{HEAD}</head>\n<body>\n<section id=\"result\" class=\"failed\"><pre>{}</pre></section>\n<script></script>\n</body>\n</html>\n",
+        lines.join("\n")
+    )
+}
+
 /// Whether a file that starts like this is a report. A playground is not one.
 pub fn is_report(start: &str) -> bool {
-    const HEAD: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
-        <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n<title>kraftsim</title>\n";
     let results = [
         "\n<section id=\"result\" ",
         "\n<script type=\"text/plain\" id=\"run-0\">",

@@ -218,7 +218,7 @@ fn a_known_bug_has_one_result_whatever_is_accepted() {
             "{command} {option}\n{text}"
         );
     }
-    assert_eq!(exhaust(&whole, "").0, 2);
+    assert_eq!(exhaust(&whole, "").0, 1);
 }
 
 #[test]

@@ -18,7 +18,6 @@ use engine::playback::Options;
 use files::parsed::parse_with_files;
 use files::scenarios;
 use releases::Release;
-use search::InputFiles;
 use search::exhaust::{Bounds, ExhaustiveSearch, Reductions};
 use terminal::{CommandError, Console, Exit, catch_interrupt, progress_bar};
 
@@ -167,11 +166,22 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         options: &options,
         flags,
         expect_line: None,
+        inputs: &inputs,
     };
     let mut search = match search {
         None => return Ok(Exit::Interrupted),
         Some(Ok(search)) => search,
-        Some(Err(reason)) => return start::refuse(console, &reproducer, accepted, reason),
+        Some(Err(reason)) => {
+            let Some(results) = start::own_failure(&reproducer, accepted) else {
+                return start::refuse(console, &source, reason);
+            };
+            let mut summary = SearchSummary {
+                results,
+                ..SearchSummary::default()
+            };
+            summary.add_rows(&reproducer);
+            return output_results(args, None, &summary, &reproducer, console);
+        }
     };
     print_warnings(console, &source, &search.warnings)?;
     if args.no_reductions {
@@ -188,14 +198,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         .map(|line| line_at(&source.text, line.span.start))
         .collect();
     reproducer.expect_line = summary.moved_lines.first().copied();
-    let repeat = |path: &_| reproducer.command(path);
-    summary.rows = results::rows(&summary.results, &source.masked_text(), repeat);
-    let paths = summary
-        .results
-        .outcomes
-        .iter()
-        .map(|(end, path)| (&end.answers, path.count, path));
-    summary.observed = observe::groups(&options.questions, paths, repeat);
+    summary.add_rows(&reproducer);
     // If the effect of a change cannot be determined, it is assumed to have one.
     let has_effect = |reverted: &Options| {
         let reverted = search_from(start, reverted).and_then(Result::ok);
@@ -208,20 +211,20 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     (summary.results.batch.doubts).extend(outcomes::doubts_about(&effects));
     outcomes::warn_unused_rules(console, &summary.unused_rules, "every path is")?;
     summary.add_doubts(&scenario, &options);
-    output_results(args, &search, &summary, &reproducer, &inputs, console)
+    output_results(args, Some(&search), &summary, &reproducer, console)
 }
 
+/// There is no `search` if the scenario fails before one can begin.
 fn output_results(
     args: &ExhaustArgs,
-    search: &ExhaustiveSearch,
+    search: Option<&ExhaustiveSearch>,
     summary: &SearchSummary,
     reproducer: &Reproducer<'_>,
-    inputs: &InputFiles,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let failing_text = reproducer.failing_text(&summary.results)?;
     let written = args.write.as_deref().zip(failing_text);
-    let write_result = written.map(|(file, text)| reproducer.write(file, &text, inputs));
+    let write_result = written.map(|(file, text)| reproducer.write(file, &text));
     let written = write_result
         .as_ref()
         .and_then(|result| result.as_deref().ok());

@@ -37,14 +37,20 @@ pub(super) struct Findings(Vec<Entry>);
 
 impl Findings {
     /// Adds the findings of `count` runs. Add the run without faults first, so that no fault is blamed for its problems.
-    pub(super) fn add(&mut self, new: Vec<Finding>, count: u64, trigger: impl Fn() -> Trigger) {
-        for finding in new {
+    /// `examine` is called for each finding that is new.
+    pub(super) fn add(
+        &mut self,
+        new: Vec<Finding>,
+        count: u64,
+        examine: impl Fn(&mut Finding) -> Trigger,
+    ) {
+        for mut finding in new {
             let mut known = self.0.iter_mut();
             match known.find(|entry| entry.finding.covers(&finding)) {
                 Some(entry) => entry.count += count,
                 None => self.0.push(Entry {
+                    trigger: examine(&mut finding),
                     finding,
-                    trigger: trigger(),
                     count,
                 }),
             }

@@ -172,7 +172,7 @@ fn run_each(
             }
             Err(problem) => {
                 unreadable_count += 1;
-                progress.suspend(|| write!(console.err, "{}", problem.render(console.style)))?;
+                progress.suspend(|| console.print_error(problem.to_summary()))?;
             }
         }
     }
@@ -241,15 +241,7 @@ fn save_html(
             0 => "a scenario cannot be read",
             _ => "the command was interrupted",
         };
-        let earlier = if crate::report_file::exists(file) {
-            "; the earlier report remains"
-        } else {
-            ""
-        };
-        writeln!(
-            console.err,
-            "--report is not written, because {reason}{earlier}"
-        )?;
+        writeln!(console.err, "--report shows no run, because {reason}")?;
         return Ok(());
     }
     let needs_command_line = options.release.is_some()

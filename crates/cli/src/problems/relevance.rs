@@ -50,7 +50,7 @@ fn subject(fact: &Fact, polarity: Polarity) -> (Subject, Vec<NodeSelector>) {
             let nodes = node.iter().map(|node| node.value);
             (Quorum, Replicated, nodes.collect())
         }
-        Fact::Leads(node, _) => (Quorum, Replicated, vec![NodeSelector::Number(node.value)]),
+        Fact::Leads(node, _) => (Quorum, Replicated, vec![node.value]),
         Fact::Converged => (Quorum, Replicated, vec![NodeSelector::All]),
         Fact::Ready | Fact::MovedOn(..) | Fact::Writable | Fact::Stable => {
             (Quorum, Replicated, Vec::new())

@@ -33,6 +33,16 @@ impl Kind {
             && (start.is_empty() || start == self.start.as_bytes())
     }
 
+    /// Whether `path` is an earlier file of this kind, and not empty.
+    pub(super) fn exists(&self, path: &Path) -> bool {
+        self.is_replaceable(path) && path.metadata().is_ok_and(|file| file.len() > 0)
+    }
+
+    /// The content of a file with this `text`.
+    pub(super) fn content(&self, text: &str) -> String {
+        self.start.to_owned() + text.strip_prefix(self.start).unwrap_or(text)
+    }
+
     pub(super) fn check(&self, path: &Path) -> Result<(), Diagnosis> {
         if path.as_os_str().is_empty() {
             let error = Diagnosis::new(format!("{}= names no file", self.option));
@@ -46,7 +56,6 @@ impl Kind {
 
     pub(super) fn save(&self, path: &Path, text: &str) -> Result<(), Diagnosis> {
         self.check(path)?;
-        let text = self.start.to_owned() + text.strip_prefix(self.start).unwrap_or(text);
-        save_file(path, &text).map_err(|error| write_error(path, &error))
+        save_file(path, &self.content(text)).map_err(|error| write_error(path, &error))
     }
 }

@@ -7,6 +7,7 @@ use terminal::{Exit, Layout, Style};
 use viewer::summary::{GLUE, Summary};
 
 /// A part of a verdict, such as one scenario or one step of a rehearsal.
+#[derive(Clone)]
 pub(crate) struct Case {
     pub(crate) name: String,
     /// `None` if it could not run, and does not count.
@@ -56,5 +57,8 @@ pub(super) fn render(
     }
     let mut report = Report::new("kraftsim");
     report.add_test_suite(suite);
-    report.to_string().expect("writing to a string cannot fail")
+    let xml = report.to_string().expect("writing to a string cannot fail");
+    // XML 1.0 forbids these two besides the control characters, which are escaped already.
+    xml.replace('\u{fffe}', "\\ufffe")
+        .replace('\u{ffff}', "\\uffff")
 }

@@ -23,7 +23,11 @@ fn blocks(all: &[Block]) -> String {
         Block::Text(_, text) => format!("* {}\n", escape(text)),
         Block::Step(label, text) if label.is_empty() => format!("* {}\n", escape(text)),
         Block::Step(label, text) | Block::Command(label, text) => {
-            format!("* {}: {}\n", escape(label), escape(text))
+            format!(
+                "* {}: {}\n",
+                escape(label.trim_end_matches(':')),
+                escape(text)
+            )
         }
         Block::Table(table) => {
             let rows = table

@@ -128,9 +128,20 @@ fn has_only(entry: &JudgedViolation, causes: &BTreeSet<&str>) -> bool {
 }
 
 /// Whether a reader of the `earlier` entries learns nothing from `repeat`.
-fn is_told<'a>(repeat: &JudgedViolation, earlier: impl Iterator<Item = &'a JudgedViolation>) -> bool {
-    let alike = earlier.filter(|entry| kind_of(entry) == kind_of(repeat) && (repeat.is_covered || !entry.is_covered));
+fn is_told<'a>(
+    repeat: &JudgedViolation,
+    earlier: impl Iterator<Item = &'a JudgedViolation>,
+) -> bool {
+    let alike = earlier.filter(|entry| {
+        kind_of(entry) == kind_of(repeat) && (repeat.is_covered || !entry.is_covered)
+    });
     let causes: Vec<_> = alike.map(|entry| &entry.causes).collect();
-    let named = causes.iter().copied().flatten().flatten().copied().collect();
+    let named = causes
+        .iter()
+        .copied()
+        .flatten()
+        .flatten()
+        .copied()
+        .collect();
     causes.contains(&&repeat.causes) || has_only(repeat, &named)
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::judge::{Batch, Checks, Judgement, RunResult};
 use engine::observer::BootstrapOutcome;
+use engine::playback::ScenarioOutcome;
 use engine::run::Answer;
 use invariants::Violation;
 use scenario::{Command, Condition, Problem, Scenario, Span, Spanned};
@@ -155,6 +156,24 @@ pub struct SearchResult {
 }
 
 impl SearchResult {
+    /// The result of a search whose only path is this run of its scenario.
+    pub fn of_only_run(outcome: &ScenarioOutcome) -> Self {
+        let (mut result, judgement) = (SearchResult::default(), &outcome.judgement);
+        let end = PathEnd::of(
+            judgement,
+            (&outcome.bootstrap, outcome.answers.clone()),
+            &[],
+        );
+        let verdict = (judgement, judgement.result());
+        result.add_path(
+            verdict,
+            (end, outcome.hash_with_files),
+            Description::default,
+        );
+        result.add_failure(judgement, || (outcome.hash, Description::default()));
+        result
+    }
+
     /// Merges the result of a later part of the search.
     pub fn merge(&mut self, other: SearchResult) {
         self.states += other.states;

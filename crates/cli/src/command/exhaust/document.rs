@@ -10,7 +10,7 @@ use crate::output::{node_numbers, strings, without_empty};
 
 pub(super) fn document(
     source: &ScenarioText,
-    search: &ExhaustiveSearch,
+    search: Option<&ExhaustiveSearch>,
     summary: &SearchSummary,
     bounds: Bounds,
 ) -> Value {
@@ -41,11 +41,11 @@ pub(super) fn document(
             "restart_after_us": bounds.restart_after.as_micros(),
             "window_us": bounds.window.as_micros(),
         },
-        "started_nodes": node_numbers(&search.started),
+        "started_nodes": search.map_or_default(|search| node_numbers(&search.started)),
         "moved_lines": summary.moved_lines,
-        "partitioned": search.is_partitioned(),
+        "partitioned": search.is_some_and(ExhaustiveSearch::is_partitioned),
         "from_line": summary.from_line,
-        "unreached_without_fault": search.unmet_liveness_property(),
+        "unreached_without_fault": search.and_then(ExhaustiveSearch::unmet_liveness_property),
         "states": results.states,
         "paths": results.paths,
         "pruned": results.pruned,

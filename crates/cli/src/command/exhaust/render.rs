@@ -5,6 +5,7 @@ use itertools::Itertools as _;
 use scenario::action::{MachineAction, MessageFault, NetworkAction, ProcessAction};
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command};
+use search::ScenarioInputs;
 use search::exhaust::{Bounds, ExhaustiveSearch};
 use viewer::summary::{Block, Summary};
 
@@ -14,7 +15,7 @@ use crate::command::findings::{Answer, Finding, Findings, Trigger, line_list, lo
 
 /// `written` is the command that runs the file of `--write`.
 pub(super) fn answer(
-    setup: &ExhaustiveSearch,
+    setup: Option<&ExhaustiveSearch>,
     search: &SearchSummary,
     bounds: Bounds,
     reproducer: &Reproducer<'_>,
@@ -29,7 +30,7 @@ pub(super) fn answer(
         checks: &results.checks,
         outcomes: &search.rows,
         unused_rules: &search.unused_rules,
-        unmet_liveness: setup.unmet_liveness_property(),
+        unmet_liveness: setup.and_then(ExhaustiveSearch::unmet_liveness_property),
     };
     let mut summary = answer.summary(&verdict(search, &findings, bounds), &|_| None);
     if let Some(limit) = search.limit {
@@ -39,7 +40,7 @@ pub(super) fn answer(
         .with(crate::command::observe::section(&search.observed, "path"))
         .with_all(written.map(|command| Block::command("written", command)))
         .with_all(excuses(search, &reproducer.source.text))
-        .with(changes(setup, search))
+        .with_all(setup.map(|setup| changes(setup, search)))
         .with(Block::details("bounds and counts", details(search, bounds)))
 }
 
@@ -50,14 +51,23 @@ fn findings(search: &SearchSummary, reproducer: &Reproducer<'_>) -> Findings {
     let mut findings = Findings::default();
     for path in paths.sorted_by_key(|path| path.deviations.len()) {
         let found = Finding::all_of(&path.judgement, reproducer.source);
-        findings.add(found, path.count, || Trigger {
-            faults: path.deviations.iter().map(describe_fault).collect(),
-            diagnosis: Vec::new(),
-            repeat_command: if path.commands.is_empty() {
-                reproducer.plain_command()
-            } else {
-                reproducer.short_command(path)
-            },
+        findings.add(found, path.count, |finding| {
+            if let Some(scenario) = reproducer.scenario(path) {
+                finding.try_remedies(ScenarioInputs::new(
+                    &scenario,
+                    reproducer.options,
+                    reproducer.inputs,
+                ));
+            }
+            Trigger {
+                faults: path.deviations.iter().map(describe_fault).collect(),
+                diagnosis: Vec::new(),
+                repeat_command: if path.commands.is_empty() {
+                    reproducer.plain_command()
+                } else {
+                    reproducer.short_command(path)
+                },
+            }
         });
     }
     findings

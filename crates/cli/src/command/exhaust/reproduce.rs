@@ -5,7 +5,7 @@ use std::path::Path;
 use engine::describe::shell;
 use engine::playback::Options;
 use files::scenarios::{self, ScenarioText};
-use scenario::Command;
+use scenario::{Command, Scenario};
 use search::InputFiles;
 use search::exhaust::{Counterexample, PathExample, SearchResult};
 use terminal::Diagnosis;
@@ -33,6 +33,8 @@ fn by_line(insertions: &[Insertion]) -> Vec<(Option<usize>, &[Command])> {
 pub(super) struct Reproducer<'a> {
     pub(super) source: &'a ScenarioText,
     pub(super) options: &'a Options,
+    /// The files that the scenario loads.
+    pub(super) inputs: &'a InputFiles,
     /// The flags of printed commands, besides those for the options.
     pub(super) flags: String,
     /// The first of the `expect` lines that end the scenario.
@@ -137,10 +139,23 @@ impl Reproducer<'_> {
         if let Some(script) = &path.script {
             return Ok(Some(format!("{}\n{}", self.heading(), script.scenario)));
         }
+        Ok(Some(self.text_with(&path.commands)))
+    }
+
+    /// The scenario's text, with `commands` before `expect_line`.
+    fn text_with(&self, commands: &[Command]) -> String {
         let mut lines: Vec<String> = self.source.text.lines().map(str::to_owned).collect();
         let at = self.expect_line.map_or(lines.len(), |line| line - 1);
-        lines.splice(at..at, strings(&path.commands));
-        Ok(Some(lines.join("\n") + "\n"))
+        lines.splice(at..at, strings(commands));
+        lines.join("\n") + "\n"
+    }
+
+    /// The scenario that repeats a path.
+    pub(super) fn scenario(&self, path: &PathExample) -> Option<Scenario> {
+        match &path.script {
+            Some(script) => Some(script.scenario.clone()),
+            None => scenario::parse(&self.text_with(&path.commands)).ok(),
+        }
     }
 
     fn heading(&self) -> String {
@@ -190,13 +205,8 @@ impl Reproducer<'_> {
 
     /// Writes a failing path, and returns the command that runs it. The `--rule` overrides are written into the file, so that it runs
     /// without that option.
-    pub(super) fn write(
-        &self,
-        file: &Path,
-        text: &str,
-        inputs: &InputFiles,
-    ) -> Result<String, Diagnosis> {
-        let options = self.options;
+    pub(super) fn write(&self, file: &Path, text: &str) -> Result<String, Diagnosis> {
+        let (options, inputs) = (self.options, self.inputs);
         let has_changed_rules =
             !outcomes::changed_rules(options.release, &options.bug_overrides).is_empty();
         let text = match scenario::parse(text) {

@@ -8,7 +8,8 @@ use scenario::Scenario;
 use search::exhaust::{PathExample, SearchResult};
 use serde::Serialize;
 
-use crate::command::observe::Group;
+use super::reproduce::Reproducer;
+use crate::command::observe::{self, Group};
 use crate::command::outcomes::{self, Row};
 use crate::output::line_at;
 
@@ -49,6 +50,15 @@ pub(super) struct SearchSummary {
 }
 
 impl SearchSummary {
+    /// Groups the paths by their outcomes and by their answers.
+    pub(super) fn add_rows(&mut self, reproducer: &Reproducer<'_>) {
+        let repeat = |path: &_| reproducer.command(path);
+        self.rows = rows(&self.results, &reproducer.source.masked_text(), repeat);
+        let paths = self.results.outcomes.iter();
+        let paths = paths.map(|(end, path)| (&end.answers, path.count, path));
+        self.observed = observe::groups(&reproducer.options.questions, paths, repeat);
+    }
+
     /// Tells the batch what the finished search has left open.
     pub(super) fn add_doubts(&mut self, scenario: &Scenario, options: &Options) {
         let batch = &mut self.results.batch;
@@ -74,7 +84,7 @@ impl SearchSummary {
     }
 }
 
-pub(super) fn rows(
+fn rows(
     results: &SearchResult,
     scenario_text: &str,
     repeat_command: impl Fn(&PathExample) -> String,

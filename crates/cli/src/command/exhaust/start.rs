@@ -1,20 +1,18 @@
 //! Finds the line at which a search begins, and explains why it cannot.
 
-use engine::judge::AcceptedBugs;
+use engine::judge::{AcceptedBugs, Conclusion};
 use files::problems::LocatedProblem;
 use files::scenarios::ScenarioText;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Scenario, ScenarioLine, Statement};
-use search::exhaust::{ExhaustiveSearch, Start, StartError};
-use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
-use viewer::summary::{Block, Summary, Tone, whole};
+use search::exhaust::{ExhaustiveSearch, SearchResult, Start, StartError};
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::reproduce::Reproducer;
 use crate::command::run::report::with_text;
 use crate::command::run::run_scenario;
 use crate::output::{line_at, reject};
-use crate::problems::{ProblemDescription, acceptance_steps};
 
 pub(in crate::command) fn parse_line_number(text: &str) -> Result<usize, String> {
     let number = text.parse().ok().filter(|number| *number > 0);
@@ -122,42 +120,29 @@ fn needs_a_line(scenario: &Scenario, reason: &StartError) -> bool {
     }
 }
 
-/// The violations that fail the scenario by itself; `None` if it has none.
-fn own_failure(reproducer: &Reproducer<'_>, accepted: Option<AcceptedBugs>) -> Option<Summary> {
+/// The result of a scenario that fails by itself, as it does in `kraftsim run`; `None` if it does not.
+pub(super) fn own_failure(
+    reproducer: &Reproducer<'_>,
+    accepted: Option<AcceptedBugs>,
+) -> Option<SearchResult> {
     let source = reproducer.source;
     let report = run_scenario(with_text(source, &source.text), &[], reproducer.options).ok()?;
-    let mut judgement = report.outcome.judgement;
-    judgement.policy = judgement.policy.accepting(accepted);
-    judgement.first_failure()?;
-    let text = format!(
-        "{} fails even without a fault, so the search cannot start",
-        whole(&source.name)
-    );
-    let summary = Summary::new(Tone::Bad, "error", text)
-        .with_all(
-            ProblemDescription::all_of(&judgement)
-                .iter()
-                .map(ProblemDescription::summary),
-        )
-        .with(Block::command("repeat", reproducer.plain_command()));
-    Some(summary.with_all(acceptance_steps(&judgement.known_bugs())))
+    let mut outcome = report.outcome;
+    outcome.set_policy(outcome.judgement.policy.clone().accepting(accepted));
+    outcome.ignore_transcript();
+    let result = SearchResult::of_only_run(&outcome);
+    (result.batch.conclusion() == Conclusion::Failure).then_some(result)
 }
 
 /// Reports why the search cannot start.
 pub(super) fn refuse(
     console: &mut Console,
-    reproducer: &Reproducer<'_>,
-    accepted: Option<AcceptedBugs>,
+    source: &ScenarioText,
     reason: StartError,
 ) -> Result<Exit, CommandError> {
-    let source = reproducer.source;
     let advice = match reason {
         StartError::Scenario(problem) => {
-            let Some(summary) = own_failure(reproducer, accepted) else {
-                return reject(console, &LocatedProblem::new(source, problem));
-            };
-            console.print_aside(&summary, Detail::Brief)?;
-            return Ok(Exit::BadInput);
+            return reject(console, &LocatedProblem::new(source, problem));
         }
         StartError::NoMajority => {
             "add `heal` or `resume` at the end; --from-line and `kraftsim sweep` also accept a cluster that does not recover"

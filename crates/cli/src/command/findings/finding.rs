@@ -6,7 +6,7 @@ use engine::judge::Judgement;
 use files::scenarios::ScenarioText;
 use itertools::join;
 use releases::Severity;
-use search::Failure;
+use search::{Failure, ScenarioInputs};
 use viewer::summary::{Block, Summary, Tone};
 
 use crate::problems::{ProblemDescription, impact, sentence};
@@ -43,6 +43,15 @@ impl Finding {
             findings.extend(line.map(|line| Finding::line(line, source, origin)));
         }
         findings
+    }
+
+    /// Tries the remedies of its known bugs on the run of `inputs`, as `kraftsim run` does.
+    pub(crate) fn try_remedies(&mut self, inputs: ScenarioInputs<'_>) {
+        if let Finding::Violation(problem, _) = self
+            && let Some(violation) = problem.violation.clone()
+        {
+            problem.try_remedies(inputs, &violation);
+        }
     }
 
     /// `origin` replaces the advice.

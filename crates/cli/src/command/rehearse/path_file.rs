@@ -21,6 +21,22 @@ pub(crate) fn read_text(file: &Path) -> Result<String, Diagnosis> {
     })
 }
 
+/// The lines of a file as if each were an option, even if the file has errors. Empty for a pipe, which can be read only once.
+pub(crate) fn lines_as_options(file: &Path) -> Vec<std::ffi::OsString> {
+    let text = file.is_file().then(|| read_text(file).ok());
+    let text = text.flatten().unwrap_or_default().replace('\r', "\n");
+    let text = scenario::expand_parameters(&text).unwrap_or(text);
+    let option = |line: &str| match name_and_rest(without_comment(line.trim())) {
+        ("", _) => None,
+        (name, "") => Some(format!("--{name}").into()),
+        (name, value) => {
+            let unquoted = scenario::unquoted(value);
+            Some(format!("--{name}={}", unquoted.as_deref().unwrap_or(value)).into())
+        }
+    };
+    text.lines().filter_map(option).collect()
+}
+
 impl PathFile {
     /// Parses the text of `file`. That name is used only in errors, and to find the files that the text names.
     pub(crate) fn parse(text: &str, file: &Path) -> Result<Self, Diagnosis> {

@@ -9,7 +9,7 @@ use engine::judge::{Batch, Doubt, FailureKey, RunKind, RunResult};
 use files::scenarios::ScenarioText;
 use itertools::Itertools;
 use scenario::{Problem, Scenario, Span};
-use search::{Sweep, SweepOutcome, SweepPoint, SweepTrial};
+use search::{ScenarioInputs, Sweep, SweepOutcome, SweepPoint, SweepTrial};
 use terminal::progress_bar;
 use viewer::summary::Block;
 
@@ -147,10 +147,17 @@ impl<'a> Results<'a> {
         results.outcomes.checks = sweep.judgement.checks();
         let own = Finding::all_of(&sweep.judgement, source);
         let (file, options) = (shell::path(&source.path), outcomes::flags(sweep.options()));
-        results.findings.add(own, 0, || Trigger {
-            faults: Vec::new(),
-            diagnosis: Vec::new(),
-            repeat_command: format!("kraftsim run {file}{options}{}", results.flags),
+        results.findings.add(own, 0, |finding| {
+            finding.try_remedies(ScenarioInputs::new(
+                scenario,
+                sweep.options(),
+                sweep.files(),
+            ));
+            Trigger {
+                faults: Vec::new(),
+                diagnosis: Vec::new(),
+                repeat_command: format!("kraftsim run {file}{options}{}", results.flags),
+            }
         });
         let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
         let progress = progress_bar(points.len() as u64, template);
@@ -201,10 +208,14 @@ impl<'a> Results<'a> {
             )],
         };
         let mut findings = std::mem::take(&mut self.findings);
-        findings.add(found, 1, || Trigger {
-            faults: vec![point.to_string()],
-            diagnosis: self.diagnosis(&trial).unwrap_or_default(),
-            repeat_command: self.repeat_command(&trial),
+        findings.add(found, 1, |finding| {
+            let (options, files) = (self.sweep.options(), self.sweep.files());
+            finding.try_remedies(ScenarioInputs::new(&trial.scenario, options, files));
+            Trigger {
+                faults: vec![point.to_string()],
+                diagnosis: self.diagnosis(&trial).unwrap_or_default(),
+                repeat_command: self.repeat_command(&trial),
+            }
         });
         self.findings = findings;
         if let Some(outcome) = trial.outcome.take() {

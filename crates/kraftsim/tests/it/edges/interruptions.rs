@@ -217,7 +217,8 @@ mod signals {
         dir.run_ok("run short.scenario --bless");
         dir.write("long.scenario", format!("{start}run 15h\n"));
         for command in ["sweep", "shrink", "exhaust --crashes 1"] {
-            assert!(run_and_interrupt(&dir, &format!("{command} long.scenario")).is_null());
+            let document = run_and_interrupt(&dir, &format!("{command} long.scenario"));
+            assert!(document["passed"] == false && document["result"].is_null());
         }
         assert_eq!(
             run_and_interrupt(&dir, "sweep short.scenario")["interrupted"],

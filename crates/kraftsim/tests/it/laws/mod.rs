@@ -1,8 +1,9 @@
 //! The laws of the verdict in `docs/verdicts.md`, each tested through the program on generated input.
 
-mod meaning;
-mod varied;
 mod acceptance;
-mod every_run;
-mod unchecked;
 mod causes;
+mod every_run;
+mod meaning;
+mod routes;
+mod unchecked;
+mod varied;
