@@ -4,7 +4,7 @@ use determinism::Rng;
 
 use crate::common::unwrapped;
 use crate::tier::by_tier;
-use crate::workdir::{STABLE_QUORUM, Workdir, assert_contains};
+use crate::workdir::{STABLE_QUORUM, Workdir, assert_contains, list};
 
 /// The output of `run` for a scenario that must fail. Semicolons separate its lines.
 fn failure(lines: &str, options: &str) -> String {
@@ -174,4 +174,12 @@ fn a_release_that_refuses_the_files_of_its_own_tool_does_not_do_so_by_design() {
         let output = failure(&lines, rules);
         assert!(!unwrapped(&output).contains("by design"), "{output}");
     }
+    let matrix = Workdir::new().json(&format!("matrix --jobs 1 {rules}"));
+    let cells = list(&matrix["formatters"]).iter();
+    let own = cells.filter(|cell| cell["formatter"] == cell["server"] && cell["server"] != "4.4.0");
+    // One cell for each kind of quorum.
+    assert_eq!(
+        own.map(|cell| &cell["result"]).collect::<Vec<_>>(),
+        ["failed", "failed"]
+    );
 }
