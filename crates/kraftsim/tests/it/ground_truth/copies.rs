@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::history::{FREQUENT_SNAPSHOTS, History, Kind};
 use super::{Archives, LogOverlap, OPTIONS, diverged_logs};
-use crate::workdir::{Workdir, assert_contains};
+use crate::workdir::{Workdir, assert_contains, has_kind};
 
 /// Shell commands that copy the log folder `$from`, or some of its files, to where Kafka does not read them. `$log` is the log in use.
 pub(crate) fn ways_to_copy(has_snapshots: bool) -> Vec<String> {
@@ -128,7 +128,13 @@ fn a_newer_copy_is_never_reported_as_kept_and_an_equal_one_never_as_lost() {
     copies.extend(["data2", "backup/data"].map(copy_dir));
     for way in copies {
         for document in diagnose_copy(&folder, "data/__cluster_metadata-0", &way, 0..4) {
-            assert_eq!(document["verdict"]["exit_status"], 0, "{way}: {document}");
+            // A copy that was not read leaves no verdict.
+            let is_unread = has_kind(&document["verdict"]["not_checked"], "unloaded-copy");
+            let status = if is_unread { 2 } else { 0 };
+            assert_eq!(
+                document["verdict"]["exit_status"], status,
+                "{way}: {document}"
+            );
             assert_eq!(document["procedures"], Value::Array(Vec::new()), "{way}");
         }
         // `--data` refuses a log directory that is a link.

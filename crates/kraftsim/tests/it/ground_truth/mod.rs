@@ -245,7 +245,7 @@ fn diverged_logs_are_never_reported_as_kept() {
 
 #[test]
 #[cfg(feature = "full-tests")]
-fn a_gap_between_logs_is_a_warning_that_lists_the_differences() {
+fn a_gap_between_logs_leaves_no_verdict_and_lists_the_differences() {
     let history = diverged_logs(Kind::User, 1, LogOverlap::EndsBeforeTheOthers, 2);
     let archives = Archives::collect(&history);
     for command in [
@@ -255,8 +255,8 @@ fn a_gap_between_logs_is_a_warning_that_lists_the_differences() {
     ] {
         let verdict = &archives.json(command, &[1, 2, 3])["verdict"];
         let log = &verdict["metadata"]["obligations"][2];
-        assert_eq!(verdict["exit_status"], 0);
-        assert_eq!([&verdict["status"], &log["reason"]], ["warning", "gap"]);
+        assert_eq!(verdict["exit_status"], 2);
+        assert_eq!([&verdict["status"], &log["reason"]], ["no-verdict", "gap"]);
         let alice = json!({ "kind": "scram-user", "name": "alice" });
         assert_eq!(log["differences"], json!([alice]));
         let headline = verdict["headline"].as_str().unwrap();

@@ -19,6 +19,7 @@ mod known_bugs;
 mod library;
 mod masked_archives;
 mod min_isr;
+mod new_clusters;
 mod offline_partitions;
 mod pitfalls;
 mod recorded;

@@ -7,3 +7,7 @@ mod meaning;
 mod routes;
 mod unchecked;
 mod varied;
+mod new_cluster;
+mod path_versions;
+mod requirements;
+mod unsettled_loss;

@@ -1,0 +1,112 @@
+//! Law 3: a requirement is checked after every event.
+//!
+//! Each case takes some nodes out of service, and brings them back inside the same step or before they are missed. How many they are
+//! decides what must hold.
+
+use determinism::Rng;
+use itertools::Itertools as _;
+use kraftsim::Release;
+use kraftsim::rehearsal::{Request, Requirement, rehearse};
+
+use super::new_cluster::new_cluster;
+use crate::tier::by_tier;
+use crate::workdir::{Workdir, has_kind};
+
+const VOTERS: [i32; 3] = [1, 2, 3];
+const BROKERS: [i32; 3] = [11, 12, 13];
+/// With `min.insync.replicas=2`, the topic needs two of its brokers, as the quorum needs two of its voters.
+const TOPIC: &str = "admin create-topic orders partitions 1 replication-factor 3";
+
+/// The ways to take nodes out of service, as the lines of a path.
+const FAULTS: [&str; 4] = [
+    "pause NODES for TIME",
+    "isolate NODES; run TIME; heal",
+    "pause NODES; run TIME; resume NODES",
+    "disk NODES slow 5s; run TIME; disk NODES works",
+];
+
+/// The steps of a fault on `count` of the nodes. It is over before a timeout makes the other nodes react.
+fn fault(rng: &mut Rng, way: &str, mut nodes: [i32; 3], count: usize) -> Vec<String> {
+    rng.shuffle(&mut nodes);
+    let time = format!("{}ms", rng.range(50, 900));
+    let lines = way.replace("NODES", &nodes[..count].iter().join(" "));
+    let lines = lines.replace("TIME", &time);
+    lines.split("; ").map(str::to_owned).collect()
+}
+
+/// Checks the status by one of three routes: a line of the path, an option, or the library.
+fn check(route: usize, brokers: &[i32], steps: &[String], wanted: Requirement, is_met: bool) {
+    let ((dir, cluster), name) = (new_cluster(&VOTERS, brokers), wanted.name());
+    let path = format!("version 2\n{cluster}seeds 1\n{}\n", steps.join("\n"));
+    let status = match route % 3 {
+        0 => status_of(&dir, &format!("{path}require {name}\n"), ""),
+        1 => status_of(&dir, &path, &format!("--require {name}")),
+        _ => {
+            let mut request = Request::new(Release::V4_4_0).new_cluster().seeds(1);
+            for id in VOTERS.iter().chain(brokers) {
+                request = request.config(dir.join(&format!("{id}.properties")));
+            }
+            let request = steps.iter().fold(request, |request, it| request.step(it));
+            let report = rehearse(&request.require(wanted)).unwrap();
+            i32::from(report.verdict().exit_status())
+        }
+    };
+    assert_eq!(status, i32::from(!is_met), "{name}, route {route}: {path}");
+}
+
+fn status_of(dir: &Workdir, path: &str, options: &str) -> i32 {
+    dir.write("a.path", path);
+    dir.status(&format!("rehearse --path a.path --jobs 1 {options}"))
+}
+
+#[test]
+fn the_quorum_is_required_at_every_moment() {
+    for case in 0..by_tier(8, 48, 480) {
+        let mut rng = Rng::from_seed(case as u64);
+        let count = if case % 8 < 4 { 2 + rng.below(2) } else { 1 };
+        let steps = fault(&mut rng, FAULTS[case % 4], VOTERS, count as usize);
+        let wanted = [Requirement::Quorum, Requirement::Passed][rng.below(2) as usize];
+        check(case, &[], &steps, wanted, count == 1);
+    }
+}
+
+#[test]
+fn partitions_are_required_at_every_moment() {
+    for case in 0..by_tier(4, 36, 360) {
+        let mut rng = Rng::from_seed(case as u64);
+        let count = if case % 6 < 3 { 2 + rng.below(2) } else { 1 };
+        let mut steps = fault(&mut rng, FAULTS[case % 3], BROKERS, count as usize);
+        steps.insert(0, TOPIC.to_owned());
+        let route = case + case / 6;
+        check(route, &BROKERS, &steps, Requirement::Available, count == 1);
+    }
+}
+
+#[test]
+fn a_failover_and_a_fault_of_length_zero_do_not_count() {
+    use Requirement::{Active, Quorum};
+    for (steps, wanted, is_met) in [
+        ("pause leader for 8s", Quorum, true),
+        ("pause 1 2 3 for 0s", Quorum, true),
+        ("pause followers controller for 5s", Quorum, true),
+        ("pause leader controller for 5s", Quorum, false),
+        ("pause 1 2 3 for 5s", Active, true),
+        ("pause 1 2 3; run 5s; resume 1 2 3", Active, false),
+    ] {
+        let steps = steps.split("; ").map(str::to_owned).collect_vec();
+        check(0, &[], &steps, wanted, is_met);
+    }
+}
+
+#[test]
+fn an_outage_inside_a_step_is_a_warning_unless_it_is_forbidden() {
+    let (dir, cluster) = new_cluster(&VOTERS, &[]);
+    let path = format!("version 2\n{cluster}pause 1 2 3 for 20s\n");
+    dir.write("a.path", path);
+    let verdict = dir.verdict("rehearse --path a.path --seeds 1");
+    assert_eq!(verdict["exit_status"], 0);
+    assert!(has_kind(&verdict["problems"], "quorum-unavailable"));
+    // Accepting the warning does not meet the requirement.
+    let strict = "rehearse --path a.path --seeds 1 --accept quorum-unavailable --require quorum";
+    dir.expect(strict, 1, &["--require quorum is not met"]);
+}
