@@ -12,7 +12,7 @@ use records::NodeId;
 use releases::Release;
 use scenario::condition::PartitionState;
 use serde::Serialize;
-use world::Machine;
+use world::{Direction, DiskState, LinkState, Machine, World};
 
 use crate::facts::{QuorumFacts, broker_ids, machines_with, partition_in, serving_brokers};
 use crate::messages::electable;
@@ -248,20 +248,40 @@ fn with_newest_image(run: &Run) -> Option<NodeView<'_>> {
     loaded.max_by_key(|node| (node.loader().map(|loader| loader.offset), node.is_active()))
 }
 
-/// The registered brokers that are fenced, down, not yet back, paused, or cut off from all other nodes.
+/// Whether a broker is cut off from most controllers, and from another broker. Brokers that only lack the controllers go on serving
+/// until they are fenced.
+fn is_cut_off(world: &World, id: NodeId) -> bool {
+    let is_cut = |other: &&Machine| {
+        let (from, to) = (id, other.id());
+        let mut directions =
+            [Direction { from, to }, Direction { from, to }.reversed()].into_iter();
+        from != to && directions.any(|direction| world.network().state(direction) == LinkState::Cut)
+    };
+    let controllers = || machines_with(world, ProcessRole::Controller);
+    2 * controllers().filter(is_cut).count() >= controllers().count()
+        && machines_with(world, ProcessRole::Broker).any(|other| is_cut(&other))
+}
+
+/// Whether a broker is paused, or cannot write within its session timeout. Its heartbeats need no disk, so it may never be fenced.
+fn stands_still(machine: &Machine) -> bool {
+    let settings = &machine.started_config().server().quorum;
+    let session = Time::from_millis(settings.broker_session_timeout_ms.unsigned_abs().into());
+    machine.is_paused()
+        || match machine.disk().disk_state() {
+            DiskState::Healthy => false,
+            DiskState::Slow(delay) => delay >= session,
+            DiskState::Full | DiskState::ReadOnly => true,
+        }
+}
+
+/// The registered brokers that are fenced, down or not yet back, that stand still, or that are cut off.
 fn out_of_service(run: &Run, node: NodeView<'_>) -> Vec<NodeId> {
     let (world, cluster) = (run.world(), node.image().cluster());
-    // A sole broker needs no link until its session expires.
-    let is_isolated = |id| {
-        let mut others = world.machines().filter(|other| other.id() != id);
-        others.all(|other| run.is_cut_between(id, other.id()))
-            && machines_with(world, ProcessRole::Broker).count() > 1
-    };
     let serving = run.brokers().filter(|broker| {
         let (id, machine) = (broker.id(), world.machine(broker.id()));
         let record = cluster.broker(id);
         record.is_some_and(|record| !record.fenced && record.incarnation_id == broker.incarnation())
-            && machine.is_none_or(|machine| !machine.is_paused() && !is_isolated(id))
+            && machine.is_none_or(|machine| !stands_still(machine) && !is_cut_off(world, id))
     });
     let serving: Vec<NodeId> = serving.map(node::Broker::id).collect();
     let registered = broker_ids(node.image());

@@ -43,8 +43,8 @@ pub enum Requirement {
     /// and no partition stays unavailable. What --accept names is still accepted
     Healthy,
     /// The same as active, no partition is ever offline or below min.insync.replicas, and no configuration prevents a connection.
-    /// A broker that is paused or cut off counts as down. The first start and the time of a failover do not count; for the
-    /// controllers, add quorum
+    /// A broker that is paused, cut off or unable to write counts as down. The first start and the time of a failover do not count;
+    /// for the controllers, add quorum
     Available,
     /// The same as active, a majority of the voters stays up after the first start, and no configuration prevents a connection.
     /// A voter that is paused, cut off or unable to write counts as down, and no write may wait longer than a failover takes

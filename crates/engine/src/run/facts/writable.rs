@@ -3,17 +3,15 @@
 use determinism::Time;
 use node::{Lifecycle, NodeView, Thread};
 use raft::Role;
-use records::{NodeId, ReplicaKey};
+use records::ReplicaKey;
 use scenario::condition::Count;
-use world::{Direction, DiskState, LinkState, Machine};
+use world::{DiskState, Machine};
 
 use super::{Reason, Truth};
 use crate::run::Run;
 
 /// How long a resumed leader needs to run its raft thread, and so to resign if the pause was too long.
 const RESUME_GRACE_PERIOD: Time = Time::from_millis(10);
-/// A packet loss, in parts per million, that lets nothing pass.
-const TOTAL_LOSS: u32 = 1_000_000;
 
 impl Run {
     /// Why a process cannot append to its log; `None` if it can.
@@ -99,21 +97,10 @@ impl Run {
             .filter(|node| voters.is_voter(ReplicaKey::new(node.id(), node.directory_id())))
             .collect();
         working.iter().any(|leader| {
-            let followers = working.iter().filter(|voter| {
-                voter.id() == leader.id()
-                    || self.world.can_fetch(**voter, *leader)
-                        && !self.is_cut_between(voter.id(), leader.id())
-            });
-            followers.count() > voters.len() / 2
-        })
-    }
-
-    /// Whether no message passes between two nodes, in at least one direction.
-    #[doc(hidden)]
-    pub fn is_cut_between(&self, from: NodeId, to: NodeId) -> bool {
-        let (network, there) = (self.world.network(), Direction { from, to });
-        [there, there.reversed()].into_iter().any(|direction| {
-            network.state(direction) == LinkState::Cut || network.loss(direction) >= TOTAL_LOSS
+            let follows = |voter: &&NodeView<'_>| {
+                voter.id() == leader.id() || self.world.can_fetch(**voter, *leader)
+            };
+            working.iter().filter(follows).count() > voters.len() / 2
         })
     }
 
