@@ -101,7 +101,11 @@ fn each_machine_has_a_name_of_its_own() {
 fn a_stored_address_that_breaks_the_quorum_is_named() {
     let advertised = "advertised.listeners=CONTROLLER://localhost:9093";
     let dir = to_dynamic_quorum(advertised, "; restart all");
-    dir.expect(&format!("{PATH} --seeds 2"), 1, &["localhost:9093"]);
+    dir.expect(
+        &format!("{PATH} --seeds 2"),
+        1,
+        &["localhost:9093", "advertised.listeners"],
+    );
 }
 
 #[test]
@@ -137,8 +141,8 @@ fn a_loss_names_all_that_the_steps_have_written() {
         VOTERS,
         &format!("{writes}; crash all; format 1 2 3 again; start all"),
     );
-    let users = users.iter().map(String::as_str).collect_vec();
-    dir.expect(&format!("{PATH} --seeds 1"), 1, &users);
+    let lost = format!("8 SCRAM users ({})", users.join(", "));
+    dir.expect(&format!("{PATH} --seeds 1"), 1, &[&lost]);
 }
 
 #[test]

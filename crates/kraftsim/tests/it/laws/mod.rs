@@ -7,6 +7,7 @@ mod meaning;
 mod routes;
 mod unchecked;
 mod varied;
+mod accepted_problems;
 mod new_cluster;
 mod path_versions;
 mod requirements;
