@@ -233,6 +233,7 @@ impl Slot {
             seed,
             hash: outcome.hash,
             scenario: outcome.scenario(),
+            repeats: outcome.check_summary().repeats().to_vec(),
             violations: outcome.violations,
             description,
             steps: Vec::new(),

@@ -12,6 +12,8 @@ pub struct Replay {
     /// A scenario that reproduces the run, with the same events and the same hash.
     pub scenario: Scenario,
     pub violations: Vec<Violation>,
+    /// The [repeats](invariants::CheckSummary::repeats) of a run that is no upgrade path.
+    pub repeats: Vec<Violation>,
     /// A multi-line description of the run.
     pub description: String,
     /// The steps of an upgrade path.

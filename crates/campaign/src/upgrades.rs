@@ -95,6 +95,7 @@ impl GeneratedPaths {
             hash: verdict.hash,
             scenario: verdict.scenario(),
             violations: violations.map(|entry| entry.violation.clone()).collect(),
+            repeats: Vec::new(),
             decisive: verdict
                 .decisive_violation()
                 .map(|entry| entry.violation.clone()),

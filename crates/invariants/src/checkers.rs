@@ -262,9 +262,11 @@ impl Invariants {
                 self.record_start_on_changed_files(now, observation.node);
                 self.started_nodes.insert(observation.node);
                 self.reports.diverged_nodes.remove(&observation.node);
+                self.reports.activated_nodes.remove(&observation.node);
                 self.reports.found.remove(&Some(observation.node));
                 self.replaced_disks.remove(&observation.node);
             }
+            Observed::Activated(_) => _ = self.reports.activated_nodes.insert(observation.node),
             Observed::Answered { answer, .. } => {
                 self.has_confirmed |= answer == crate::observation::AdminOutcome::Confirmed;
             }

@@ -24,6 +24,8 @@ pub(crate) struct Reports {
     pub(crate) summary: CheckSummary,
     /// The nodes whose current process has been reported for metadata that do not match the committed log.
     pub(crate) diverged_nodes: BTreeSet<NodeId>,
+    /// The nodes whose current process has been the active controller.
+    pub(crate) activated_nodes: BTreeSet<NodeId>,
     /// The invariant and the [matter](Violation::matter) of all that was found on the current process of each node.
     pub(crate) found: BTreeMap<Option<NodeId>, BTreeSet<(&'static str, String)>>,
     /// The violations that are so new that nobody has looked for their mechanisms.
@@ -61,10 +63,10 @@ impl Reports {
         }
         // A controller that works on wrong metadata breaks the promises about its decisions as a consequence.
         if symptom.is_of_metadata_promise()
-            && !self.diverged_nodes.is_empty()
+            && !self.diverged_nodes.is_disjoint(&self.activated_nodes)
             && Skip::DivergedNode.invariants().contains(&id)
         {
-            for node in &self.diverged_nodes {
+            for node in self.diverged_nodes.intersection(&self.activated_nodes) {
                 summary.skip_once(at, Skip::DivergedNode, Subject::Node(*node));
             }
             return false;
@@ -224,8 +226,21 @@ mod tests {
     }
 
     #[test]
-    fn a_diverged_node_excuses_a_decision_but_no_invalid_partition() {
+    fn a_diverged_standby_excuses_nothing() {
         let mut reports = Reports::default();
+        let mut add = |id, breach| reports.add(Time::ZERO, Some(NodeId(1)), check(id), breach);
+        assert!(add("SNAP-3", Breach::ImageDiffers { offset: 1 }));
+        let (subject, offset) = (String::new(), 2);
+        assert!(add(
+            "BRK-3",
+            Breach::FencedLeaderElected { subject, offset }
+        ));
+    }
+
+    #[test]
+    fn a_diverged_controller_excuses_a_decision_but_no_invalid_partition() {
+        let mut reports = Reports::default();
+        reports.activated_nodes.insert(NodeId(1));
         let mut add = |id, breach| reports.add(Time::ZERO, Some(NodeId(1)), check(id), breach);
         assert!(add("SNAP-3", Breach::ImageDiffers { offset: 1 }));
         let (subject, partition, offset) = (String::new(), String::new(), 2);

@@ -233,7 +233,7 @@ skips! {
     ChangedFiles, "LOG-1/changed-files", Stopped, ["LOG-1"],
         "Every node's files were changed, or were erased after a confirmed change. Whether the earlier commits survive is not checked; use a condition.";
     DivergedNode, "META-1/diverged-node", Omitted, METADATA_PROMISES,
-        "A node's metadata differ from the committed log, which is reported. Until it restarts, the wrong decisions that follow are not.";
+        "An active controller's metadata differ from the committed log, which is reported. Until it restarts, the wrong decisions that follow are not.";
     SlowElections, "LIVE-6/slow-environment", Omitted, ["LIVE-6"],
         "Five leaders were elected within a minute. A link or a sync above 100 ms, or a packet loss above 1 %, may be the reason.";
     UnfinishedStart, "EXIT-1/unfinished-start", Stopped, ["EXIT-1"],

@@ -1,7 +1,7 @@
 //! Attributes the violations in a [`Judgement`] (the verdict on a run) to known Kafka bugs, by rerunning with each bug fixed.
 
 use engine::ViolationFilter;
-use engine::judge::{Judgement, Policy, Status};
+use engine::judge::{JudgedViolation, Judgement, Policy, Status};
 use engine::playback::{InputFiles, Options, StopRule};
 use invariants::{CheckSummary, Skip, Violation};
 use scenario::{Problem, Scenario};
@@ -44,10 +44,17 @@ impl ScenarioInputs<'_> {
 
     /// Runs the scenario, and returns the known causes of the first violation that matches `filter`; `None` if no violation matches.
     pub fn causes_of(self, filter: ViolationFilter) -> Option<Vec<&'static str>> {
-        let (judgement, events) = self.run_once().ok()?;
-        let entry = judgement
-            .violations()
-            .find(|entry| filter.matches(&entry.violation))?;
+        let (mut judgement, events) = self.run_once().ok()?;
+        let is_match = |entry: &&JudgedViolation| filter.matches(&entry.violation);
+        let Some(entry) = judgement.violations().find(is_match) else {
+            // The causes of a repeat depend on those of the earlier violations.
+            self.attribute(&mut judgement, events);
+            return judgement
+                .violations_and_repeats()
+                .find(is_match)?
+                .causes
+                .clone();
+        };
         let violations = std::slice::from_ref(&entry.violation);
         self.causes(violations, judgement.check_summary(), events)
             .pop()

@@ -156,7 +156,9 @@ struct FailingRun {
 impl FailingRun {
     fn of(trial: &Trial, filter: ViolationFilter) -> Option<Self> {
         let judgement = trial.judge();
-        let mut violations = judgement.violations().map(|entry| &entry.violation);
+        let mut violations = judgement
+            .violations_and_repeats()
+            .map(|entry| &entry.violation);
         let violation = violations.find(|violation| filter.matches(violation))?;
         let (symptom, exit) = (violation.breach.symptom(), violation.breach.exit_reason());
         let held = judgement

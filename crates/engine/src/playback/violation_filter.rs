@@ -15,6 +15,8 @@ pub enum ViolationFilter {
     Nothing,
     /// A violation of this invariant whose [`signature`] has this digest.
     Signature(&'static str, u64),
+    /// A violation of this invariant whose [matter](Violation::matter) has this digest.
+    Matter(&'static str, u64),
 }
 
 impl ViolationFilter {
@@ -25,9 +27,12 @@ impl ViolationFilter {
 
     /// Like [`Self::at`], but the violation must also have the same [`signature`].
     pub fn at_signature(violation: &Violation) -> Self {
-        let mut digest = Digest::new();
-        digest.write_bytes(signature(violation).as_bytes());
-        ViolationFilter::Signature(violation.id, digest.value())
+        ViolationFilter::Signature(violation.id, digest(&signature(violation)))
+    }
+
+    /// Like [`Self::at`], but the violation must also be about the same records. That tells a repeat from the first of its symptom.
+    pub fn at_matter(violation: &Violation) -> Self {
+        ViolationFilter::Matter(violation.id, digest(&violation.matter()))
     }
 
     /// Whether the filter selects this violation.
@@ -40,7 +45,16 @@ impl ViolationFilter {
             ViolationFilter::Signature(id, _) => {
                 id == violation.id && self == Self::at_signature(violation)
             }
+            ViolationFilter::Matter(id, _) => {
+                id == violation.id && self == Self::at_matter(violation)
+            }
             ViolationFilter::Nothing => false,
         }
     }
+}
+
+fn digest(text: &str) -> u64 {
+    let mut digest = Digest::new();
+    digest.write_bytes(text.as_bytes());
+    digest.value()
 }

@@ -213,13 +213,15 @@ fn shrink_failure(
     if failure.violation.is_logged_fault() {
         return Ok((original, None, as_scenario::run_as_scenario(args, replay)?));
     }
-    let violation = replay.violations.iter().find(|violation| {
+    let matching = (replay.violations.iter().chain(&replay.repeats)).filter(|violation| {
         let exit_reason = violation.breach.exit_reason();
         violation.id == failure.violation.id
             && violation.breach.symptom().name() == failure.violation.symptom
             && exit_reason.map(node::ExitReason::stored_name) == failure.violation.exit
             && (!args.has_jars() || invariants::signature(violation) == failure.violation.signature)
     });
+    let violation =
+        matching.min_by_key(|violation| violation.at.as_micros() != failure.violation.at_us);
     let shrunk = violation.and_then(|violation| {
         let stop_at = if args.has_jars() {
             engine::ViolationFilter::at_signature(violation)

@@ -21,10 +21,14 @@ pub(crate) fn filter_for<'a>(
     let first = violations
         .into_iter()
         .find(|violation| filter.matches(violation));
-    if first.is_some_and(|first| Failure::of(first) != Failure::of(target)) {
-        ViolationFilter::at_signature(target)
-    } else {
-        filter
+    match first {
+        Some(first) if Failure::of(first) != Failure::of(target) => {
+            ViolationFilter::at_signature(target)
+        }
+        Some(first) if target.breach.exit_reason().is_none() && first != target => {
+            ViolationFilter::at_matter(target)
+        }
+        _ => filter,
     }
 }
 

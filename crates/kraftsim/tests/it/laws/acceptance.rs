@@ -123,6 +123,11 @@ fn searches_and_clusters_name_the_second_bug_too() {
                 &[second],
             );
         }
+        dir.expect(
+            &format!("shrink a.scenario --effort 1 --accept {first}"),
+            0,
+            &[second],
+        );
         let mut cluster =
             Cluster::described(&format!("seed {seed}\naccept {first}\n{HEADER}")).unwrap();
         cluster
