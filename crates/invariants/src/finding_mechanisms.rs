@@ -39,6 +39,8 @@ pub(crate) struct FindingMechanisms {
     has_unlogged_levels: bool,
     /// How many processes have ended other than by a clean stop.
     pub(crate) unclean_exits: u64,
+    /// The end of the committed records when a check last found some of them lost.
+    pub(crate) end_at_last_loss: Option<i64>,
     /// The size of all committed batches.
     pub(crate) committed_bytes: usize,
     /// The numbers of the requests that delete ACLs, and have no response yet.

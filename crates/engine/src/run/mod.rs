@@ -42,11 +42,11 @@ mod refused_items;
 mod registered_brokers;
 mod requests;
 mod responses;
+mod roles;
 #[expect(
     clippy::module_inception,
     reason = "the main type's file bears its name"
 )]
-mod roles;
 mod run;
 mod select;
 pub mod setting;

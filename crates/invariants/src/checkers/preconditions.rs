@@ -101,6 +101,9 @@ impl Invariants {
         }
         let checked = &checked();
         let violations = std::mem::take(&mut self.reports.unexamined);
+        if (violations.iter()).any(|found| found.breach.symptom().is_of_lost_records()) {
+            self.findings.end_at_last_loss = Some(self.logs.committed_end());
+        }
         let mut new_violations = violations.iter();
         let first_loss = new_violations
             .find(|violation| self.findings.is_of_erased_majority(&self.logs, violation));

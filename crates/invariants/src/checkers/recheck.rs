@@ -55,10 +55,9 @@ impl Invariants {
     /// controller has the batch with this end offset and this hash.
     #[doc(hidden)]
     pub fn recheck_last_commit(&mut self, now: Time, is_stored: impl Fn(&Logs, i64, u64) -> bool) {
-        let summary = &self.reports.summary;
-        let mut violations = summary.violations().iter();
+        // If nothing was committed since a loss was reported, this would be the same loss.
         if self.strict.is_none()
-            || violations.any(|found| found.breach.symptom().is_of_lost_records())
+            || self.findings.end_at_last_loss == Some(self.logs.committed_end())
         {
             return;
         }
