@@ -31,6 +31,7 @@ mod manual_0_1_5;
 mod modelled_brokers;
 mod real_nodes;
 mod real_timing;
+mod recovery_errors;
 mod rule_sets;
 mod scenario_versions;
 mod shutdowns;

@@ -12,4 +12,5 @@ mod routes;
 mod unchecked;
 mod unsettled_loss;
 mod unchecked;
+mod unchecked;
 mod varied;
