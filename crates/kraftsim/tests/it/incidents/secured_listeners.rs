@@ -3,7 +3,7 @@
 use std::os::unix::fs::MetadataExt as _;
 
 use super::copies::Copies;
-use crate::workdir::{Workdir, assert_contains, kept_nodes, list};
+use crate::workdir::{Workdir, assert_contains, kept_nodes, list, repo_file, strings_at};
 
 const SETTINGS: &str = "security.protocol=SSL\nnode.id=9\nssl.key.password=a";
 
@@ -77,6 +77,36 @@ fn a_voter_is_removed_only_if_the_settings_can_add_it_again() {
         );
         assert_eq!(dir.join("generated").metadata().unwrap().mode() & 0o077, 0);
     }
+}
+
+/// `oracle/kafka-oracle secured` has run these requests on real controllers.
+#[test]
+fn the_requests_are_those_that_have_repaired_a_real_quorum() {
+    let recording = repo_file("tests/kafka-recordings/samples/secured-quorum.json");
+    let recording: serde_json::Value = serde_json::from_str(&recording).unwrap();
+    assert_eq!(recording["with_wrong_password"], recording["before"]);
+    assert_eq!(recording["after"]["3"], recording["new_directory"]);
+    let dir = quorum("format all initial-controllers", "SASL_PLAINTEXT");
+    dir.shell("rm -r kept/a/node-3/data/*");
+    let document = dir.json(&format!(
+        "diagnose --on 4.4.0 --seeds 1 {}",
+        kept_nodes(&[1, 2, 3])
+    ));
+    let requests = super::commands(&document["procedures"][0], "admin");
+    // Addresses, paths and ids have digits, and differ.
+    let form = |line: &str| {
+        let words = line.split(' ').map(|word| word.split('=').next().unwrap());
+        let words = words.filter(|word| !word.contains(|c: char| c.is_ascii_digit()));
+        words.collect::<Vec<_>>().join(" ")
+    };
+    let printed: Vec<_> = strings_at(&requests, "shell")
+        .into_iter()
+        .map(form)
+        .collect();
+    assert_eq!(
+        printed,
+        Vec::from_iter(super::strings(&recording["requests"]).map(form))
+    );
 }
 
 #[test]
