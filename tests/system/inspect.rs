@@ -51,6 +51,8 @@ fn is_damaged_on_purpose(case: &str) -> bool {
         "-odd-name-",
         "-empty-",
         "-missing-",
+        "-extra-gap-",
+        "-log-gone-",
     ];
     damage_tags.iter().any(|damage| case.contains(damage))
 }

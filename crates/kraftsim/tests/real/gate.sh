@@ -30,13 +30,17 @@ javac -proc:none -d broken ScramPublisher.java
 paths=(explore --from 4.3.1 --voters 1 --seeds 1..3 --baseline "$JARS_4_4_0")
 expect 2 'not out["passed"] and out["classes_not_loaded"] == ["kafka.Unused"]' "${paths[@]}" --to "jars:unused:$JARS_4_4_0"
 expect 1 'out["comparison"][0]["result"] == "introduced"' "${paths[@]}" --to "jars:broken:$JARS_4_4_0"
+printf 'version 1\ncontrollers 1\nstrict\nformat 1\nstart 1\nrun 2s\n' >shrunk.scenario
+status=0
+"$kraftsim" run shrunk.scenario --jars "4.4.0=broken:$JARS_4_4_0" --baseline "broken:$JARS_4_4_0" >out || status=$?
+[ "$status" = 2 ]
+grep -i 'no controller became active' out
 [ -n "${KRAFTSIM_LONG:-}" ] || exit 0
 
-printf 'version 1\ncontrollers 1\nstrict\nformat 1\nstart 1\nrun 2s\n' >shrunk.scenario
 "$kraftsim" run shrunk.scenario --jars "4.4.0=$JARS_4_4_0" --baseline "broken:$JARS_4_4_0" --json | grep -c '"fixed"'
 
 signature=$(python3 -c 'import json; print(json.load(open("out.json"))["comparison"][0]["signature"])')
-expect 0 "'$signature' in out['excused']" "${paths[@]}" --to "jars:broken:$JARS_4_4_0" --accept "$signature"
+expect 2 "'$signature' in out['excused']" "${paths[@]}" --to "jars:broken:$JARS_4_4_0" --accept "$signature"
 for shard in 1 2; do
     "$kraftsim" "${paths[@]}" --to "jars:broken:$JARS_4_4_0" --shard "$shard/2" --out "$shard.shard"
 done

@@ -49,19 +49,18 @@ impl PlainStart {
         }
     }
 
-    /// Whether any start of the files can have this violation. `without_requests` has those of the procedure's edits and starts alone.
+    /// Whether any start of the files can hit these bugs. `occurs_without_requests` says whether the procedure's edits and starts
+    /// alone have the symptom.
     fn shares(
         &self,
-        violation: &Violation,
+        symptom: Symptom,
         bugs: &[&str],
-        without_requests: impl FnOnce() -> Vec<Violation>,
+        occurs_without_requests: impl FnOnce() -> bool,
     ) -> bool {
-        let symptom = violation.breach.symptom();
-        let is_same = |other: &Violation| other.breach.symptom() == symptom;
         bugs.iter().all(|bug| self.bugs.contains(*bug))
             || self.ends_early
                 && SYMPTOMS_OF_A_RETURN.contains(&symptom)
-                && without_requests().iter().any(is_same)
+                && occurs_without_requests()
     }
 }
 
@@ -115,25 +114,28 @@ impl KnownViolations {
                     return Err(Rejection::Violation(violation.id));
                 }
                 let (bugs, mut listed) = (causes.names(), self.all.iter());
+                let symptom = violation.breach.symptom();
                 let without_requests = || {
                     let mut starts = schedule.clone();
                     starts.steps.retain(|step| {
                         !matches!(step, ProcedureStep::Request(_) | ProcedureStep::Elect(_))
                     });
-                    if starts.steps.len() == schedule.steps.len() {
-                        return violations.clone();
+                    starts.steps.len() == schedule.steps.len() || {
+                        let other = run_once(
+                            &inputs.inventory,
+                            &starts,
+                            &plan.with_seed(run.seed),
+                            running,
+                        );
+                        other
+                            .violations
+                            .iter()
+                            .any(|other| other.breach.symptom() == symptom)
                     }
-                    run_once(
-                        &inputs.inventory,
-                        &starts,
-                        &plan.with_seed(run.seed),
-                        running,
-                    )
-                    .violations
                 };
                 let is_settled =
                     causes.are_accepted() || bugs.iter().all(|bug| self.risks.contains(bug));
-                if !is_settled && plain_start.shares(violation, &bugs, without_requests) {
+                if !is_settled && plain_start.shares(symptom, &bugs, without_requests) {
                     self.risks.extend(&bugs);
                 } else if !is_settled {
                     self.unaccepted.get_or_insert(violation.id);
@@ -198,6 +200,25 @@ mod tests {
 
     use super::*;
     use crate::LossCause;
+
+    #[test]
+    fn a_bug_that_a_procedure_brings_in_is_no_risk_of_any_start() {
+        use Symptom::{ImageDiffers, ReplacedBrokerStays};
+        for (bug, symptom, ends_early, without_requests, is_shared) in [
+            ("of-the-start", ImageDiffers, false, false, true),
+            ("other", ReplacedBrokerStays, true, true, true),
+            ("other", ReplacedBrokerStays, false, true, false),
+            ("other", ReplacedBrokerStays, true, false, false),
+            ("other", ImageDiffers, true, true, false),
+        ] {
+            let bugs = BTreeSet::from(["of-the-start".to_owned()]);
+            let start = PlainStart { bugs, ends_early };
+            assert_eq!(
+                start.shares(symptom, &[bug], || without_requests),
+                is_shared
+            );
+        }
+    }
 
     #[test]
     fn a_reported_loss_excuses_only_its_own_records() {

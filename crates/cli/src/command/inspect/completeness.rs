@@ -60,7 +60,10 @@ fn add_lost_records(files: &mut Vec<FileReport>, folder: &str) {
             .clone()
             .filter(|_| has_node_id || is_in_log(file))
         {
-            disk.put(&on_disk(&file.path), bytes);
+            // A start renames a swap file, so its records are not lost.
+            let swapped = file.path.strip_suffix(".swap");
+            let swapped = swapped.filter(|name| files.iter().all(|other| other.path != *name));
+            disk.put(&on_disk(swapped.unwrap_or(&file.path)), bytes);
         }
     }
     for damage in rehearse::log_damage(&disk, &on_disk(folder)) {

@@ -113,7 +113,7 @@ pub(crate) fn add_client_settings(summary: &mut Summary, settings: &ClientSettin
     for block in &mut summary.blocks {
         match block {
             Block::Text(_, text) | Block::Step(_, text) | Block::Command(_, text) => {
-                settings.add_to(text)
+                settings.add_to(text);
             }
             Block::Table(table) => {
                 for cell in table.rows.iter_mut().flatten() {
