@@ -23,6 +23,7 @@ pub(crate) fn writer_of_shard(version: &str) -> &str {
 pub(crate) fn program_of_revision(revision: Option<u32>) -> String {
     match revision {
         None | Some(6) => "kraftsim 0.1.5".to_owned(),
+        Some(9) => "kraftsim 0.2.0".to_owned(),
         Some(3) => "kraftsim 0.1.4".to_owned(),
         Some(revision) => format!("a kraftsim with revision {revision}"),
     }

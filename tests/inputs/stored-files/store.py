@@ -17,28 +17,43 @@ HERE = Path(__file__).resolve().parent
 # The last archive that has all files of its release. Each later one is laid over its predecessor.
 BASE = "0.1.3"
 PORT = 27391
-BUG = "--profile bootstrap --kafka 4.4.0 --with KAFKA-20839 --seeds 447..451"
+BUG = "--profile bootstrap --kafka 4.4.0 --with KAFKA-16842 --seeds 2..6"
 LATEST = "--profile latest --kafka 3.9.2 --accept none"
 PATHS = "--profile latest --from 3.9.2 --to 4.4.0"
 COMMANDS = [
-    f"explore {BUG} --effort 100000 --resume --failures failures",
-    f"explore {LATEST} --seeds 1..9 --effort 1 --resume --failures resumed --coverage coverage.tsv",
-    f"explore {PATHS} --accept none --seeds 1..7 --effort 1 --resume --failures resumed-paths",
+    f"explore {BUG} --effort 10000 --resume --failures failures",
+    f"explore {LATEST} --seeds 1..5 --effort 1 --resume --failures resumed --coverage coverage.tsv",
+    f"explore {PATHS} --accept none --seeds 1..5 --effort 1 --resume --failures resumed-paths",
     f"explore {BUG} --shard 1/2 --out shards/bug-1.json",
     f"explore {BUG} --shard 2/2 --out shards/bug-2.json",
-    f"explore {LATEST} --seeds 1..25 --shard 1/2 --out shards/latest-1.json",
-    f"explore {LATEST} --seeds 1..25 --shard 2/2 --out shards/latest-2.json",
-    f"explore {PATHS} --accept none --seeds 1..13 --shard 1/1 --out shards/paths-1.json",
-    "explore --profile full --seeds 1..4 --shard 1/1 --out shards/full-1.json",
-    "explore --profile upgrade --unsupported --seeds 1..9 --shard 1/1 --out shards/unsupported-1.json",
+    f"explore {LATEST} --seeds 1..9 --shard 1/2 --out shards/latest-1.json",
+    f"explore {LATEST} --seeds 1..9 --shard 2/2 --out shards/latest-2.json",
+    f"explore {PATHS} --accept none --seeds 1..7 --shard 1/1 --out shards/paths-1.json",
+    "explore --seeds 1..4 --accept all --shard 1/1 --out shards/accepted-1.json",
+    "explore --from any --to any --unsupported --seeds 1..5 --shard 1/1 --out shards/unsupported-1.json",
     f"explore {LATEST} --seeds 1..1001 --for 500ms --shard 1/1 --out shards/latest-unfinished.json",
     f"explore {PATHS} --seeds 1..1001 --for 500ms --shard 1/1 --out shards/paths-unfinished.json",
     "run --json --trace=messages,disk simulations/museum/KAFKA-20839.scenario > recording.json",
     "run --json --trace simulations/kip-1170/state-4-dynamic-on-4.4.0.scenario > recording-lan.json",
     "rehearse --path simulations/upgrades/restart.path --seeds 1 --write written",
     *(f"collect -c collected/{node}.properties -o host-{node}.tar.gz" for node in (1, 2, 3)),
+    "run secrets.scenario --keep kept",
+    *(f"collect -c kept/secrets/node-{node}/server.properties -o masked-{node}.tar.gz" for node in (1, 3)),
+    "collect -c kept/secrets/node-2/server.properties -o shown-2.tar.gz --show-secrets",
+    "collect -c kept/secrets/node-3/server.properties -o blank-3.tar.gz --no-checksums",
 ]
-REWRITTEN = ["failures", "resumed", "resumed-paths", "shards", "written", "coverage.tsv", "host-*.tar.gz"]
+SECRETS = """version 5
+controllers 1 2 3
+format all scram "SCRAM-SHA-256=[name=admin,password=fake,salt=RkFLRXNhbHQ=]"
+start all
+run until stable
+admin alter-config cluster set listener.name.a.ssl.key.password FakePassword
+admin alter-config cluster set listener.name.a.ssl.keystore.location "a.p12 ssl.keystore.password=FakePassword"
+admin create-acl allow User:bob describe delegation-token FakeTokenId00000000001
+run 1s
+stop all
+"""
+REWRITTEN = ["failures", "resumed", "resumed-paths", "shards", "written", "coverage.tsv", "*.tar.gz", "live/broker.jsonl"]
 FOLDERS = {"simulations": "simulations", "crates/campaign/profiles": "profiles", "tests/scenarios/regressions": "tests/scenarios/regressions"}
 
 
@@ -109,8 +124,10 @@ def main() -> None:
             ignored = shutil.ignore_patterns("answers", "*.rs", "*.md", "Cargo.toml", "LICENSE")
             shutil.copytree(checkout / source, work / target, ignore=ignored, dirs_exist_ok=True)
         (work / "shards").mkdir()
+        (work / "secrets.scenario").write_text(SECRETS)
         for line in COMMANDS:
             run(program, work, line)
+        shutil.rmtree(work / "kept")
         record_a_registration(checkout, program, work)
         # No command reads a report or a log.
         new = [name for name, data in contents(work).items() if earlier.get(name) != data and not name.endswith((".html", ".log"))]

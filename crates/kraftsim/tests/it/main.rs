@@ -27,7 +27,7 @@ mod inputs;
 mod laws;
 mod live_nodes;
 mod lost_logs;
-mod manual_0_1_5;
+mod manual_0_2_0;
 mod modelled_brokers;
 mod real_nodes;
 mod real_timing;

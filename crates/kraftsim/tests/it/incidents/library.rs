@@ -1,7 +1,7 @@
 //! Tests that the library gives the same verdicts and diagnoses as the commands.
 
-#[path = "../../../../../tests/inputs/manual-0.1.5/programs/rehearsals.rs"]
-mod as_in_0_1_5;
+#[path = "../../../../../tests/inputs/manual-0.2.0/programs/rehearsals.rs"]
+mod as_in_0_2_0;
 
 use kraftsim::rehearsal::{Request, rehearse};
 use kraftsim::{NodeId, Release};

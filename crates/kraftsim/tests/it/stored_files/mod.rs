@@ -10,7 +10,9 @@ use std::fs;
 
 use crate::workdir::{Workdir, repo_root};
 
-const RELEASES: [&str; 6] = ["0.1.0", "0.1.1", "0.1.2", "0.1.3", "0.1.4", "0.1.5"];
+const RELEASES: [&str; 7] = [
+    "0.1.0", "0.1.1", "0.1.2", "0.1.3", "0.1.4", "0.1.5", "0.2.0",
+];
 /// The archives from this index on are laid over their predecessors.
 const FIRST_LAYER: usize = 4;
 
@@ -20,7 +22,7 @@ fn releases_since(first: &'static str) -> impl Iterator<Item = &'static str> {
         .into_iter()
         .skip_while(move |release| *release != first);
     all.filter(move |release| {
-        cfg!(feature = "full-tests") || [first, RELEASES[5]].contains(release)
+        cfg!(feature = "full-tests") || [first, RELEASES[RELEASES.len() - 1]].contains(release)
     })
 }
 

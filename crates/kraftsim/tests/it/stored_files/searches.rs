@@ -77,8 +77,8 @@ fn every_result_of_every_shard_is_reported() {
         let (files, mut count) = (files_of(release), 0);
         for entry in fs::read_dir(files.join("shards")).unwrap() {
             let name = format!("shards/{}", entry.unwrap().file_name().display());
-            // The last archive is laid over the shards of its predecessor.
-            if release != "0.1.5" || files.read_json(&name)["kraftsim"] == release {
+            // These archives are laid over the shards of their predecessors.
+            if release < "0.1.5" || files.read_json(&name)["kraftsim"] == release {
                 assert_reported(&files, &name, release);
                 count += 1;
             }
@@ -159,18 +159,25 @@ fn the_lines_of_a_resume_file_are_kept_and_reported_but_skip_no_seed() {
     for release in releases_since("0.1.0") {
         let files = files_of(release);
         let stored = files.read("failures/seeds-that-ran.txt");
-        let line = "explore --profile bootstrap --kafka 4.4.0 --with KAFKA-20839 --seed 447 --effort 0 --resume";
+        let (bug, first, program) = if release < "0.2.0" {
+            ("KAFKA-20839", 447, "0.1.5")
+        } else {
+            ("KAFKA-16842", 2, release)
+        };
+        let line = &format!(
+            "explore --profile bootstrap --kafka 4.4.0 --with {bug} --seed {first} --effort 0 --resume"
+        );
         let report = files.json(line);
         assert_eq!(report["ran"], 1);
         assert_eq!(report["failed_earlier"], json!([]));
         let search = &report["other_revisions"][0];
-        assert_eq!(search["ran"][0]["from"], 447, "{release}");
-        let failed = json!([{"from": 448, "to": 449}]);
+        assert_eq!(search["ran"][0]["from"], first, "{release}");
+        let failed = json!([{"from": first + 1, "to": first + 2}]);
         assert_eq!(search["failed"], failed, "{release}");
 
         let text = files.output(line).1;
         assert_contains(&text, "ran all of these seeds");
-        assert_contains(&text, "kraftsim 0.1.5 repeats them");
+        assert_contains(&text, &format!("kraftsim {program} repeats them"));
         assert_eq!(text.matches("an earlier search").count(), 1, "{text}");
         let written = files.read("failures/seeds-that-ran.txt");
         let is_kept = |line| written.lines().any(|other| other == line);

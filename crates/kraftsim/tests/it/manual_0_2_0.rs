@@ -1,24 +1,24 @@
-//! Tests that what the manual of 0.1.5 shows still works: see `tests/inputs/manual-0.1.5/README.md`.
+//! Tests that what the manual of 0.2.0 shows still works: see `tests/inputs/manual-0.2.0/README.md`.
 #![cfg(all(unix, feature = "cli", feature = "mutants", feature = "proptest"))]
 #![allow(unreachable_pub, reason = "each program also stands alone")]
 
-#[path = "../../../../tests/inputs/manual-0.1.5/programs/clusters.rs"]
+#[path = "../../../../tests/inputs/manual-0.2.0/programs/clusters.rs"]
 mod clusters;
-#[path = "../../../../tests/inputs/manual-0.1.5/programs/environments.rs"]
+#[path = "../../../../tests/inputs/manual-0.2.0/programs/environments.rs"]
 mod environments;
 // It runs 256 paths.
 #[cfg(feature = "long-tests")]
-#[path = "../../../../tests/inputs/manual-0.1.5/programs/first_property.rs"]
+#[path = "../../../../tests/inputs/manual-0.2.0/programs/first_property.rs"]
 mod first_property;
-#[path = "../../../../tests/inputs/manual-0.1.5/programs/names.rs"]
+#[path = "../../../../tests/inputs/manual-0.2.0/programs/names.rs"]
 mod names;
-#[path = "../../../../tests/inputs/manual-0.1.5/programs/own_invariant.rs"]
+#[path = "../../../../tests/inputs/manual-0.2.0/programs/own_invariant.rs"]
 mod own_invariant;
-#[path = "../../../../tests/inputs/manual-0.1.5/programs/proposal.rs"]
+#[path = "../../../../tests/inputs/manual-0.2.0/programs/proposal.rs"]
 mod proposal;
-#[path = "../../../../tests/inputs/manual-0.1.5/programs/scenario.rs"]
+#[path = "../../../../tests/inputs/manual-0.2.0/programs/scenario.rs"]
 mod scenario;
-#[path = "../../../../tests/inputs/manual-0.1.5/programs/upgrade_property.rs"]
+#[path = "../../../../tests/inputs/manual-0.2.0/programs/upgrade_property.rs"]
 mod upgrade_property;
 
 use serde_json::Value;
@@ -26,26 +26,11 @@ use serde_json::Value;
 use crate::stored_files::files_of;
 use crate::workdir::{Workdir, list, repo_file, repo_root};
 
-/// The parts of command lines that are refused, each with what the error must name instead.
-const BREAKS: [(&str, &str); 5] = [
-    (
-        "explore --profile bootstrap --seeds 448 --kafka 4.4.0 --with KAFKA-20839 --write failure.scenario",
-        "--seed 448",
-    ),
-    ("explore --profile all", "latest"),
-    ("explore --profile full", "latest"),
-    ("explore --profile upgrade", "--from"),
-    ("migrate --to", "Usage"),
-];
 const PROFILES: &str = "latest bootstrap quorum membership brokers combined setup admin storage metadata voters directories limits \
     chaos3 swarm disk snapshot tiny calm";
 
 fn read(name: &str) -> String {
-    repo_file(&format!("tests/inputs/manual-0.1.5/{name}"))
-}
-
-fn is_break(line: &str) -> bool {
-    BREAKS.iter().any(|(part, _)| line.contains(part))
+    repo_file(&format!("tests/inputs/manual-0.2.0/{name}"))
 }
 
 #[test]
@@ -62,13 +47,6 @@ fn the_programs_pass() {
 }
 
 #[test]
-fn each_break_is_an_error_that_says_what_to_do() {
-    for (line, advice) in BREAKS {
-        Workdir::new().expect(line, 2, &[advice]);
-    }
-}
-
-#[test]
 fn each_command_has_its_flags() {
     let folder = Workdir::new();
     for line in read("flags.txt").lines() {
@@ -81,8 +59,7 @@ fn each_command_has_its_flags() {
             .flat_map(|line| line.trim().split([' ', '[', '.']).take(2))
             .collect();
         for flag in flags.split_whitespace() {
-            let name = format!("{command} {flag}");
-            assert!(listed.contains(&flag) || is_break(&name), "{name}");
+            assert!(listed.contains(&flag), "{command} {flag}");
         }
     }
 }
@@ -103,8 +80,8 @@ fn every_name_is_known() {
 
 /// The files that the manual takes for granted, or tells its reader to save.
 fn readers_files() -> Workdir {
-    let files = files_of("0.1.5");
-    let saved = repo_root().join("tests/inputs/manual-0.1.5/files");
+    let files = files_of("0.2.0");
+    let saved = repo_root().join("tests/inputs/manual-0.2.0/files");
     files.shell(&format!(
         "cp '{}'/* . && rm -r host-?.tar.gz failures small.scenario && for node in 1 2 3; do
              cp simulations/upgrades/three-controllers/node-$node/server.properties $node.properties
@@ -116,7 +93,7 @@ fn readers_files() -> Workdir {
 
 /// Whether a command needs jars, a terminal or a socket, takes long, or writes a file that another line writes too.
 fn is_only_parsed(line: &str) -> bool {
-    let parts = "jars|step |live |drive |exhaust |matrix |bench |sweep |examples |-c server.properties|tests/workarounds";
+    let parts = "jars|step |live |drive |exhaust |matrix |bench |sweep |examples |test-plan|-c server.properties|/workarounds";
     !cfg!(feature = "full-tests") || parts.split('|').any(|part| line.contains(part))
 }
 
@@ -146,9 +123,7 @@ fn shortened(mut words: Vec<String>) -> Vec<String> {
 fn no_command_line_is_bad_input() {
     use clap::error::ErrorKind::ValueValidation;
     let files = readers_files();
-    // Later lines need the file of this one, so it gets its upgrade step.
-    let commands = read("commands.txt").replace("--seeds 448", "--seed 448");
-    for line in commands.lines().filter(|line| !is_break(line)) {
+    for line in read("commands.txt").lines() {
         let without_input = line.split(" < ").next().unwrap();
         let plain = without_input.replace("$release", "4.4.0");
         let words = shlex::split(&plain.replace("-on-*", "-on-4.4.0")).unwrap();
@@ -187,7 +162,7 @@ fn has_path(value: &Value, path: &[&str]) -> bool {
 #[test]
 #[cfg(feature = "full-tests")]
 fn each_command_prints_its_json_keys() {
-    let (files, text) = (files_of("0.1.5"), read("json-keys.txt"));
+    let (files, text) = (files_of("0.2.0"), read("json-keys.txt"));
     // The changelog has this step for a file without a version and a transcript.
     let versioned = format!("version 1\n{}", files.read("small.scenario"));
     files.write("small.scenario", versioned);
@@ -206,6 +181,6 @@ fn each_command_prints_its_json_keys() {
 // Its tests need Java. In a block, they are only compiled.
 #[allow(unnameable_test_items, dead_code, reason = "they are not run")]
 const _: () = {
-    #[path = "../../../../tests/inputs/manual-0.1.5/programs/jars.rs"]
+    #[path = "../../../../tests/inputs/manual-0.2.0/programs/jars.rs"]
     mod jars;
 };

@@ -5,6 +5,8 @@ use kraftsim::judge::{AcceptedBugs, Judgement, Policy};
 use kraftsim::limits::{MAX_COMPRESSION_RATIO, MAX_UNPACKED_BYTES, MIN_UNPACK_LIMIT_BYTES};
 use kraftsim::metadata::{Batch, MetadataImage, MetadataRecord};
 use kraftsim::property::{Checker, Generator, UpgradePath};
+use kraftsim::rehearsal::{Report, Request, Requirement, Verdict, rehearse};
+use kraftsim::simulator::rehearse::recovery;
 use kraftsim::{
     BootstrapItem, BootstrapOutcome, Breach, Cluster, CommandError, Console, CustomInvariant,
     Diagnosis, Difference, EnvironmentKind, EventData, Exit, Invariants, Jars, JarsError, NodeId,
@@ -24,6 +26,9 @@ pub fn main() -> Result<(), Box<dyn std::error::Error>> {
     let policy = Policy::default().accepting(Some(AcceptedBugs::named(["KAFKA-18106"])));
     assert!(cluster.judge(policy).passed());
     assert!(kraftsim::judge(cluster.scenario())?.passed());
+
+    let varied = "version 5\nparameter to 4.4.0\ncontrollers 1\nformat 1 with 3.9.2\nstart 1 on $to\nrun until stable\n";
+    assert!(kraftsim::vary(varied, &["to=4.3.1,4.4.0"])?.passed());
 
     let rules = "version = 1\nbase = \"4.4.0\"\n[rules]\nboth_files = \"LegacyFile\"\n";
     assert_ne!(kraftsim::rule_set(rules)?, Release::V4_4_0);
