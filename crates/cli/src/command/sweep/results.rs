@@ -140,25 +140,7 @@ impl<'a> Results<'a> {
             planned: points.len() as u64,
             crash_count: crashes.count() as u64,
         };
-        results.batch.add_many((), sweep.judgement.kind(), 0);
-        if points.is_empty() {
-            results.batch.doubts.insert(Doubt::Unchecked);
-        }
-        results.outcomes.checks = sweep.judgement.checks();
-        let own = Finding::all_of(&sweep.judgement, source);
-        let (file, options) = (shell::path(&source.path), outcomes::flags(sweep.options()));
-        results.findings.add(own, 0, |finding| {
-            finding.try_remedies(ScenarioInputs::new(
-                scenario,
-                sweep.options(),
-                sweep.files(),
-            ));
-            Trigger {
-                faults: Vec::new(),
-                diagnosis: Vec::new(),
-                repeat_command: format!("kraftsim run {file}{options}{}", results.flags),
-            }
-        });
+        results.record_run_without_faults();
         let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
         let progress = progress_bar(points.len() as u64, template);
         let mut groups = BTreeMap::<_, Group<'a>>::new();
@@ -194,6 +176,26 @@ impl<'a> Results<'a> {
         };
         results.groups = groups.into_values().sorted_by_key(rank).collect();
         results
+    }
+
+    fn record_run_without_faults(&mut self) {
+        let (sweep, source) = (self.sweep, self.source);
+        self.batch.add_many((), sweep.judgement.kind(), 0);
+        if self.planned == 0 {
+            self.batch.doubts.insert(Doubt::Unchecked);
+        }
+        self.outcomes.checks = sweep.judgement.checks();
+        let own = Finding::all_of(&sweep.judgement, source);
+        let (file, options) = (shell::path(&source.path), outcomes::flags(sweep.options()));
+        let inputs = ScenarioInputs::new(self.scenario, sweep.options(), sweep.files());
+        self.findings.add(own, 0, |finding| {
+            finding.try_remedies(inputs);
+            Trigger {
+                faults: Vec::new(),
+                diagnosis: Vec::new(),
+                repeat_command: format!("kraftsim run {file}{options}{}", self.flags),
+            }
+        });
     }
 
     /// Records a run's outcome and warnings. Returns a group that has only this run.
