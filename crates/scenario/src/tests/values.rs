@@ -47,7 +47,7 @@ fn any_value_round_trips_and_is_fully_masked() {
 
 #[test]
 fn only_dollar_strings_support_newline_escapes() {
-    for (literal, value) in [(r#""a\nb""#, "anb"), (r#"$"a\nb""#, "a\nb"), ("$a", "$a")] {
+    for (literal, value) in [(r#""a\nb""#, "anb"), (r#"$"a\nb""#, "a\nb"), ("a$", "a$")] {
         let parsed = parse_command(&format!("set log.dirs {literal}"));
         assert_eq!(parsed.ok(), Some(set("log.dirs", value)));
     }

@@ -104,6 +104,12 @@ impl ExhaustiveSearch {
             },
         )
         .map_err(StartError::Scenario)?;
+        // These lines are checked at the end of each path, but `follower` must mean one node where they are written.
+        for line in &expectations {
+            if let Some(moved) = run.moved_role(&line.value.selectors(), &line.span, usize::MAX) {
+                moved.into_note().map_err(StartError::Scenario)?;
+            }
+        }
         let start_time = run.now();
         let release = |machine: &world::Machine| match machine.starts() {
             0 => (machine.id(), run.spec().process_release(None)),

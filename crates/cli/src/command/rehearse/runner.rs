@@ -92,7 +92,7 @@ fn find_unused_changes(inputs: &Inputs, runs: &mut Runs, releases: Vec<Release>)
     named.sort();
     named.dedup();
     let changes = changed_rules(releases, overrides);
-    let mut unused = unused_rules(changes, &overrides.with, |id| {
+    let mut unused = unused_rules(changes, &named, |id| {
         inputs.predicts(id) || changes_a_run(inputs, runs, id)
     });
     // A rule-set file is one change, which has an effect if any of its rules has.

@@ -230,13 +230,13 @@ fn a_declaration_without_effect_does_not_pass() {
             (zones.to_owned(), "", 1, "zone a has no effect"),
             (
                 "observers 4;observers 5".to_owned(),
-                "expect running 4 5",
+                "format 4 5 no-initial-controllers;expect file 4:meta.properties",
                 0,
                 "passed",
             ),
         ] {
             let lines = format!(
-                "environment ideal;controllers 1 2 3;{header};format all;start all;run until stable;{end}"
+                "environment ideal;controllers 1 2 3;{header};format 1 2 3;start 1 2 3;run until stable;{end}"
             );
             let dir = Workdir::with_scenario(&scenario(rng, &lines));
             expect(&dir, "run a.scenario --deny-warnings", status, reason);
@@ -320,7 +320,7 @@ fn the_output_says_that_another_role_has_moved() {
             1,
             &format!("`crash {role}` still affects"),
         );
-        assert_contains(&output, "to mean node");
+        assert_contains(&output, "mean node");
     }
     let lines =
         format!("{THREE};crash follower;start all;run until stable;crash follower;crash leader");

@@ -14,7 +14,7 @@ const SEARCHES: [&str; 3] = ["run", "run --seeds 2", "sweep --only crashes --acc
 fn a_value_that_ran_nowhere_has_no_verdict() {
     for seed in 0..by_tier(3, 20, 200) {
         let rng = &mut Rng::from_seed(seed);
-        let mut values = [pick(rng, &["3.7-IV9", "9.9", "4.4-IV0"]), "3.9-IV0"];
+        let mut values = [pick(rng, &["3.7-IV9", "9.9", "4.0-IV7"]), "3.9-IV0"];
         let reason = format!("nothing was checked about level={}", values[0]);
         rng.shuffle(&mut values);
         let (axis, format) = (
@@ -31,7 +31,7 @@ fn a_value_that_ran_nowhere_has_no_verdict() {
             2,
             &reason,
         );
-        let header = "parameter level 3.9-IV0;parameter release 3.9.2;environment ideal;release $release;controllers 1";
+        let header = "parameter level 3.9-IV0;parameter release 4.4.0;environment ideal;release $release;controllers 1";
         let text = scenario(rng, &format!("{header};{format};{START}"));
         dir.write("a.scenario", &text);
         let command = SEARCHES[seed as usize % SEARCHES.len()];
@@ -74,9 +74,14 @@ fn a_change_without_effect_has_no_verdict_wherever_it_is_named() {
             rng.below(100)
         );
         let text = scenario(rng, &lines);
+        let first = if line.starts_with("with") {
+            "on 4.4.0"
+        } else {
+            ""
+        };
         let dir = with_path(
             1,
-            &format!("on 4.4.0;{};roll", line.replace("$change", change)),
+            &format!("{first};{};roll", line.replace("$change", change)),
         );
         dir.write("a.scenario", &text);
         let search = pick(rng, &SEARCHES);
