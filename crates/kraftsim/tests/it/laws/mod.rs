@@ -11,6 +11,4 @@ mod requirements;
 mod routes;
 mod unchecked;
 mod unsettled_loss;
-mod unchecked;
-mod unchecked;
 mod varied;
