@@ -11,4 +11,5 @@ mod requirements;
 mod routes;
 mod unchecked;
 mod unsettled_loss;
+mod unchecked;
 mod varied;
