@@ -10,6 +10,6 @@ mod path_versions;
 mod requirements;
 mod routes;
 mod unchecked;
-mod unsettled_loss;
 mod unchecked;
+mod unsettled_loss;
 mod varied;

@@ -15,7 +15,7 @@ fn a_value_that_ran_nowhere_has_no_verdict() {
     for seed in 0..by_tier(3, 20, 200) {
         let rng = &mut Rng::from_seed(seed);
         let mut values = [pick(rng, &["3.7-IV9", "9.9", "4.0-IV7"]), "3.9-IV0"];
-        let reason = format!("nothing was checked about level={}", values[0]);
+        let reason = format!("was checked about level={}", values[0]);
         rng.shuffle(&mut values);
         let (axis, format) = (
             format!("level={}", values.join(",")),
