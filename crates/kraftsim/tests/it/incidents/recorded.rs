@@ -127,6 +127,19 @@ fn check_incident(name: &str) -> Option<bool> {
         );
     }
 
+    check_procedure(name, &document, &recording, is_lossless);
+    let causes = causes(&document);
+    is_broken.then(|| strings(&recording["causes"]).any(|cause| causes.contains(&cause)))
+}
+
+/// The first procedure is the one that ran on real Kafka, and predicts its losses.
+fn check_procedure(
+    name: &str,
+    document: &Value,
+    recording: &Value,
+    is_lossless: impl Fn(&Value) -> bool,
+) {
+    let prior_losses = &recording["held"]["gone"];
     let (procedure, real_repair) = (&document["procedures"][0], &recording["procedure"]);
     // The recorded procedure let a damaged replica lead, and real Kafka lost messages that another replica had.
     let is_withheld = name == "seed-3009";
@@ -156,8 +169,6 @@ fn check_incident(name: &str) -> Option<bool> {
             "{name}"
         );
     }
-    let causes = causes(&document);
-    is_broken.then(|| strings(&recording["causes"]).any(|cause| causes.contains(&cause)))
 }
 
 #[test]

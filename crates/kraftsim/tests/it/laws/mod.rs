@@ -10,6 +10,5 @@ mod path_versions;
 mod requirements;
 mod routes;
 mod unchecked;
-mod unchecked;
 mod unsettled_loss;
 mod varied;
