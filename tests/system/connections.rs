@@ -161,7 +161,8 @@ fn searches_allow_for_a_long_start() {
 
 #[test]
 fn a_start_that_is_under_way_ends_before_the_verdict() {
-    run(QUORUM, "restart 3 on 4.0.2\nrun 1s").assert_out(0, "passed");
+    run(QUORUM, "restart 3 on 4.0.2\nrun 1s").assert_out(1, "unexpected exit of node 3");
+    run(QUORUM, "restart 3\nrun 1s").assert_out(0, "passed");
 }
 
 #[test]
@@ -218,7 +219,7 @@ fn a_storm_of_elections_fails_and_names_its_setting() {
     let output = storm("3.9.2", "");
     output.assert_out(1, "LIVE-6");
     output.assert_out(1, "controller.quorum.fetch.timeout.ms is 500");
-    storm("3.9.2", "loss 1%").assert_code(0);
+    storm("3.9.2", "loss 1%").assert_out(1, "LIVE-6");
     let never_won = format!(
         "version 5\n{QUORUM}\nset controller.quorum.election.timeout.ms 1\nformat all\nstart all\nrun 6s\n"
     );

@@ -174,7 +174,7 @@ fn upgrade_paths_check_the_configs_that_enabling_elr_writes() {
     output.assert_code(1);
     // Paths that fail in the same way share one entry in the report.
     assert_eq!(
-        output.out.matches("kraftsim explain LIN-2").count(),
+        output.out.matches("kraftsim explain ELR-2").count(),
         1,
         "{}",
         output.out

@@ -7,7 +7,7 @@ use determinism::Time;
 use engine::observer::log_reader;
 use engine::operator::{self, VoterChange};
 use engine::run::{ClusterSpec, Run};
-use node::NodeConfig;
+use node::{NodeConfig, NodeView};
 use records::NodeId;
 use scenario::action::{ClientAction, DiskPoint, Nodes, ProcessAction};
 use scenario::{Action, Command, Spanned};
@@ -191,7 +191,7 @@ impl<'a> PlanRunner<'a> {
     }
 
     fn runs_controller(&self) -> bool {
-        self.run().processes().any(|node| node.has_controller())
+        self.run().processes().any(NodeView::has_controller)
     }
 
     fn first_start(&mut self) {

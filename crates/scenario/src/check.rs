@@ -250,7 +250,7 @@ impl Checker {
             }
             Declaration::Zone(name, nodes) => self.declare_zone(name, nodes)?,
             Declaration::Latency(zones, time) => {
-                self.declare_latency(zones.as_ref(), *time, span)?
+                self.declare_latency(zones.as_ref(), *time, span)?;
             }
             Declaration::Accept(bugs) => names::check_accepted(bugs, span)?,
             Declaration::Release(release) => self.check_release(*release, span)?,

@@ -131,7 +131,7 @@ impl<'a> Attribution<'a> {
         if bugs.is_empty() {
             match observed {
                 Some(row) if row.case_of.is_none() => {
-                    finding = self.confirm_finding(row, failure, at)
+                    finding = self.confirm_finding(row, failure, at);
                 }
                 _ => (finding, bugs) = self.causes_that_hide_a_finding(failure, at),
             }

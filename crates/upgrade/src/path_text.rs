@@ -177,7 +177,7 @@ impl UpgradePath {
             ["touch-records"] => setup.touches_records = true,
             ["maintenance"] => setup.has_maintenance = true,
             ["precautions"] => {
-                self.precautions = Precaution::ALL.map(|(precaution, _)| precaution).into()
+                self.precautions = Precaution::ALL.map(|(precaution, _)| precaution).into();
             }
             ["environment" | "start-time" | "latency", ..] => match parse_command(&words.join(" "))
                 .ok()?

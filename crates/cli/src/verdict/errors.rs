@@ -1,4 +1,4 @@
-//! The errors in the usage or the input, as the JSON and JUnit show them.
+//! The errors in the usage or the input, as `--json` and `--junit` show them.
 
 use serde::Serialize;
 use terminal::{Exit, Layout, Style};

@@ -32,7 +32,7 @@ const COMMANDS: [(&str, i32, Proof); 25] = [
     ("sweep one.scenario", 0, Proof::Json("/outcomes/0/bootstrap_source", r#""zero-checkpoint""#)),
     ("exhaust formatted.scenario --drops 0", 0, Proof::Json("/complete_up_to_faults", "1")),
     ("replay one.scenario --kafka 4.3.1", 1, Proof::Json("/identical", "false")),
-    ("migrate old.scenario", 0, Proof::File("old.scenario", "version 5\n")),
+    ("migrate old.scenario", 0, Proof::File("old.scenario", "version 6\n")),
     ("explore --new-only --seeds 1..3 --shard 1/1 --out shard.json", 0, Proof::ReadLater),
     ("merge shard.json", 0, Proof::Json("/ran", "2")),
     ("shrink one.scenario --with MUTANT-BOOTSTRAP-LACKS-A-RECORD --effort 500", 0, Proof::Json("/violation/id", r#""BOOT-3""#)),

@@ -175,7 +175,10 @@ fn refusal_rules_do_not_affect_new_clusters_restarts_or_brokers() {
                 "version 5\nenvironment ideal\ncontrollers 1 2 3\nbrokers 11\nformat all with {format_release}\nstart all on {release}
                 run until quiet within 20s\nroll\nstop 11\nremove 11:{LOG}\nstart 11\nrun until unfenced 11 within 30s"
             );
-            assert!(judge(&text).unwrap().passed(), "{text}");
+            // A rule set that changes no run leaves it without a verdict.
+            let judgement = judge(&text).unwrap();
+            assert!(judgement.assertions_hold(), "{text}");
+            assert_eq!(judgement.violations().count(), 0, "{text}");
         }
     }
 }

@@ -106,7 +106,7 @@ impl<'a> Diagnosis<'a> {
             inputs,
             known_ids: KnownIds::of(inputs, &facts),
             baseline: &baseline,
-            plain_start: violations::PlainStart::of(&verdict, &baseline),
+            plain_start: violations::PlainStart::of(inputs, &verdict, &baseline),
             baseline_exits: rejection::exited_nodes(results),
             is_baseline_healthy: is_healthy(results)
                 && inputs.check.faults.is_empty()

@@ -26,6 +26,7 @@ const SYMPTOMS_OF_A_RETURN: [Symptom; 5] = [
 ];
 
 /// What a start of the given files without any repair says about known bugs.
+#[derive(Default)]
 pub(super) struct PlainStart {
     /// The bugs that it hits, or that the files predict.
     bugs: BTreeSet<String>,
@@ -34,7 +35,12 @@ pub(super) struct PlainStart {
 }
 
 impl PlainStart {
-    pub(super) fn of(verdict: &Verdict<'_>, baseline: &Trial) -> Self {
+    pub(super) fn of(inputs: &Inputs, verdict: &Verdict<'_>, baseline: &Trial) -> Self {
+        // Where the given logs differ, that of an absent node can win the election. The runs then do not stand for any start.
+        let inventory = &inputs.inventory;
+        if !inventory.absent_nodes().is_empty() && !inventory.differences().is_empty() {
+            return PlainStart::default();
+        }
         let hit = verdict.known_bugs();
         let mut bugs: BTreeSet<_> = hit.iter().map(|(name, _)| name.to_owned()).collect();
         bugs.extend(

@@ -74,7 +74,12 @@ pub fn with_version_line(text: &str) -> String {
     };
     match parse_as_written(text) {
         Ok(scenario) if lacks_version(&scenario) => {
-            scenario.with_first_line(text, &format!("version {version}"))
+            let marked =
+                |version: u32| scenario.with_first_line(text, &format!("version {version}"));
+            // A file without a version can have retired keywords, which version 5 was the last to read.
+            Some(marked(version))
+                .filter(|text| parse_as_written(text).is_ok())
+                .unwrap_or_else(|| marked(5))
         }
         _ => text.to_owned(),
     }

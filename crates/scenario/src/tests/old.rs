@@ -71,6 +71,10 @@ fn a_file_without_a_version_is_current_unless_it_is_marked() {
         with_version_line(text),
         "# a\r\nversion 6\r\ncontrollers 1\r\ncrash 1"
     );
+    assert_eq!(
+        with_version_line("controllers 1\nkill 1"),
+        "version 5\ncontrollers 1\nkill 1"
+    );
     let marked = as_version_1(text);
     let scenario = parse(&marked).unwrap();
     crate::check(&scenario).unwrap();

@@ -37,11 +37,9 @@ fn voters_with(history: &History) -> [PlannedNode; 3] {
 
 /// Formats a rehearsal for comparison. File contents are replaced by their checksums.
 fn describe(mut rehearsal: Rehearsal) -> String {
-    // The lists of performed and skipped checks differ, because shared batches are not replayed one by one.
-    rehearsal.check_summary.skipped.clear();
-    rehearsal.check_summary.skipped_parts.clear();
-    rehearsal.check_summary.skip_counts.clear();
-    rehearsal.check_summary.checked.clear();
+    // The performed and skipped checks and the repeats of a violation differ, because shared batches are not replayed one by one.
+    let checks = std::mem::take(&mut rehearsal.check_summary);
+    let (violations, exits) = (checks.violations(), &checks.process_exits);
     let nodes = rehearsal
         .phases
         .iter_mut()
@@ -50,7 +48,7 @@ fn describe(mut rehearsal: Rehearsal) -> String {
     let files: Vec<_> = files
         .map(|(name, content)| (name, crc32c::crc32c(&content)))
         .collect();
-    format!("{rehearsal:#?} {files:#?}")
+    format!("{rehearsal:#?} {violations:#?} {exits:#?} {files:#?}")
 }
 
 /// Asserts that results are equal without sharing, with sharing between runs, and with sharing between runs and nodes. Checks two

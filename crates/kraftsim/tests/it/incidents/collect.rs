@@ -161,7 +161,9 @@ fn unreadable_files_leave_messages_unchecked() {
         let options = format!("{ARCHIVES} --accept retention-deletes-messages");
         let verdict = rehearsal_verdict(folder, &options);
         assert_eq!(verdict["messages"]["state"], "unchecked", "{files}");
-        assert_eq!(verdict["exit_status"], 0, "{files}: {verdict}");
+        // An unread copy of the directory may hold records that the cluster lacks.
+        let status = if files == "../data-11.old" { 2 } else { 0 };
+        assert_eq!(verdict["exit_status"], status, "{files}: {verdict}");
         assert!(list(&verdict["messages"]["losses"]).is_empty(), "{files}");
     }
 }

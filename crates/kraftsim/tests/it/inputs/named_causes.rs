@@ -72,8 +72,15 @@ fn a_voter_without_a_host_is_stored_at_localhost() {
         let steps =
             "-c 1.properties -c 2.properties --unformatted 2 --start 2 --add-voter 2 --keep k";
         assert_eq!(case.report(steps, 0).0["verdict"]["status"], status);
-        let kept = "--on 4.4.0 -c k/ending-1/node-1/server.properties -c k/ending-1/node-2/server.properties";
-        let is_named = causes(&case.diagnose(kept, status)).contains(&"other-address");
+        // A voter that runs replaces its stored address with its own, so the files are taken from before the first start.
+        let stored = if host.is_empty() { "localhost" } else { host };
+        let voters =
+            format!("1@c1:9093:MvDxzVmcRsaTz33bUuRU6A,2@{stored}:9093:07R5amHmR32VDA6jHkGbTA");
+        case.sh(&format!(
+            "rm -r data-1; for n in 1 2; do kraftsim format --kafka 4.4.0 -c $n.properties -t {CLUSTER_ID} --initial-controllers {voters}; done"
+        ));
+        let formatted = "--on 4.4.0 -c 1.properties -c 2.properties";
+        let is_named = causes(&case.diagnose(formatted, status)).contains(&"other-address");
         assert_eq!(is_named, host.is_empty());
     }
 }

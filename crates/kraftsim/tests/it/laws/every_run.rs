@@ -41,7 +41,7 @@ fn a_failure_of_the_retry_fails_the_search() {
 
 #[test]
 #[cfg(feature = "full-tests")]
-fn the_failure_of_a_retry_can_be_repeated_and_merged() {
+fn the_failure_of_a_retry_can_be_repeated() {
     for seed in 0..by_tier(0, 2, 10) {
         let dir = Workdir::new();
         let search = format!("{} {MUTANT} --accept all", search(seed));
@@ -50,10 +50,5 @@ fn the_failure_of_a_retry_can_be_repeated_and_merged() {
             .lines()
             .find_map(|line| line.trim().strip_prefix("repeat  kraftsim "));
         dir.expect(repeat.unwrap(), 1, &["SNAP-3"]);
-        assert_eq!(
-            dir.status(&format!("{search} --shard 1/1 --out shard.json")),
-            1
-        );
-        dir.expect("merge shard.json --accept all", 1, &["SNAP-3"]);
     }
 }

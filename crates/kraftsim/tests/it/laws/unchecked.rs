@@ -99,7 +99,11 @@ fn a_slow_environment_hides_no_election_storm() {
                 String::new(),
             ),
             1 => (String::new(), format!("loss 0.{millis}%")),
-            2 => (format!("environment lan link {millis}ms"), String::new()),
+            // On a link of more than a few dozen milliseconds, this timeout causes too few elections for a storm.
+            2 => (
+                format!("environment lan link {}ms", 11 + millis / 10),
+                String::new(),
+            ),
             3 => (format!("environment lan sync {millis}ms"), String::new()),
             _ => (String::new(), format!("disk 2 slow {}ms", millis / 4)),
         };

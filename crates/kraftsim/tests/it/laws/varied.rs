@@ -44,8 +44,8 @@ fn a_value_that_ran_nowhere_has_no_verdict() {
         assert!(!kraftsim::vary(&text, &[&axis]).unwrap().passed());
 
         // Each of these values runs, although one combination cannot.
-        let axes = ["level=3.9-IV0,4.0-IV3", "release=3.9.2,4.4.0"];
-        let table = format!("run a.scenario --vary {}", axes.join(" --vary "));
+        let both = ["level=3.9-IV0,4.0-IV3", "release=3.9.2,4.4.0"];
+        let table = format!("run a.scenario --vary {}", both.join(" --vary "));
         expect(&dir, &table, 0, "passed with warnings");
         expect(
             &dir,
@@ -53,7 +53,7 @@ fn a_value_that_ran_nowhere_has_no_verdict() {
             1,
             "--deny-warnings",
         );
-        assert!(kraftsim::vary(&text, &axes).unwrap().passed());
+        assert!(kraftsim::vary(&text, &both).unwrap().passed());
     }
 }
 

@@ -60,7 +60,8 @@ fn scenarios_keep_their_events_transcripts_and_verdicts() {
             let is_of_row = |entry: &&Vec<String>| {
                 entry[0].split(' ').any(|name| name == release) && entry[1] == row[1]
             };
-            let listed = changes.iter().find(is_of_row).map_or("", |entry| &entry[2]);
+            let entry = changes.iter().find(is_of_row);
+            let (listed, reason) = entry.map_or(("", ""), |entry| (&entry[2], &entry[3]));
             let found = change(row, run);
             if found != listed {
                 problems.push(format!(
@@ -70,10 +71,12 @@ fn scenarios_keep_their_events_transcripts_and_verdicts() {
             }
             // A file without a `version` line can be read as current. The line must then restore its run.
             let text = files.read(&row[1]);
-            if found.contains("events") && !text.lines().any(|line| line.starts_with("version ")) {
+            let has_version = text.lines().any(|line| line.starts_with("version "));
+            if found.contains("events") && !has_version && !reason.contains("KAFKA-21629") {
                 files.write(&row[1], format!("version 1\n{text}"));
-                let run = &files.run_result(&row[1]);
-                assert!(!change(row, run).contains("events"), "{row:?}");
+                if change(row, &files.run_result(&row[1])).contains("events") {
+                    problems.push(format!("`version 1` does not restore {row:?}"));
+                }
             }
         }
     }
