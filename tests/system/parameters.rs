@@ -307,8 +307,8 @@ fn a_runbook_takes_parameters() {
         .run("rehearse --path @a --vary too=4.4.0")
         .assert_code(2);
     let output = folder.run("rehearse --path @a --vary level=4.4-IV0,4.3-IV0");
-    output.assert_code(0);
-    assert_contains(&output.out, "1 cannot be set up");
+    output.assert_code(2);
+    assert_contains(&output.out, "Nothing was checked about level=4.4-IV0,");
     let output = folder.run("rehearse --path @a --vary level=4.4-IV0,4.4-IV1");
     output.assert_code(2);
 }

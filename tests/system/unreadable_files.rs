@@ -140,9 +140,8 @@ fn an_unreadable_metadata_log_is_not_treated_as_empty() {
         fs::remove_dir_all(&partition).unwrap();
         create_entry(&partition);
         let output = rehearse(&config);
-        // These two entries are readable directories without any file of a controller, so they do count as an empty log.
-        let is_complete = ["a directory", "a link to the root"].contains(&description);
-        let expected = if is_complete { 0 } else { 2 };
+        // Only an empty directory counts as an empty log.
+        let expected = if description == "a directory" { 0 } else { 2 };
         assert_eq!(output.code, expected, "{description}: {output:?}");
     }
 }

@@ -49,7 +49,7 @@ fn a_failing_seed_becomes_a_short_scenario() {
 #[test]
 fn the_result_is_never_longer_than_the_input() {
     // Unrolled, this `repeat` has 40 commands.
-    let repeated = "repeat 20\ncut 1 2\nmend 1 2\nend\n";
+    let repeated = "repeat 20\ncut 1 2\nrepair 1 2\nend\n";
     let text = run_shrink(&failing_scenario(), DEFAULT_EVENT_BUDGET / 30)
         .scenario
         .to_string();
