@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use engine::judge::Judgement;
 use engine::playback::{Options, run};
 use releases::{Release, Rules};
 use scenario::action::Declaration;
@@ -34,6 +35,14 @@ impl ScenarioInputs<'_> {
             effects.entry(name).or_insert_with(|| differs(&reverted));
         }
         effects
+    }
+
+    /// Takes the verdict from a passed run with this `hash`, if a bug or a rule set of its lines has not changed it.
+    pub fn doubt_unused_changes(self, judgement: &mut Judgement, hash: u64) {
+        if judgement.passed() {
+            let effects = self.change_effects(|reverted| self.differs_with(reverted, Some(hash)));
+            judgement.unused_changes = unused_changes([&effects]);
+        }
     }
 
     /// Whether the run has other events, files or output with the `reverted` options. Its `hash`, if that is known, often saves a rerun.

@@ -312,7 +312,7 @@ fn exhaust_explores_pending_requests_and_checks_never_assertions() {
         ),
         (
             "run until quiet within 5s\ndelete-topic unknown\n".to_owned(),
-            [2, 2],
+            [1, 1],
         ),
     ];
     for (last_lines, statuses) in cases {

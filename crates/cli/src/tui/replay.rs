@@ -45,9 +45,10 @@ impl Replay {
         let mut judgement = history.outcome().judgement.clone();
         judgement.policy.transcript = Transcript::Ignored;
         judgement.add_line_numbers(&text);
-        // Attribute the failures to known Kafka bugs.
-        ScenarioInputs::new(&scenario, &Options::default(), &loader.loaded)
-            .attribute(&mut judgement, history.outcome().events);
+        let options = Options::default();
+        let inputs = ScenarioInputs::new(&scenario, &options, &loader.loaded);
+        inputs.attribute(&mut judgement, history.outcome().events);
+        inputs.doubt_unused_changes(&mut judgement, history.outcome().hash);
         Ok(Replay {
             judgement,
             lanes: Lanes::from_history(&history),

@@ -72,6 +72,7 @@ impl Stepper {
         let message = match replay.judgement.result() {
             RunResult::Passed | RunResult::AsExpected => "",
             RunResult::KnownBug => "this run hits a known bug; its last event says which",
+            RunResult::NoVerdict => "this run has no verdict; its last event says why",
             _ => "this run fails; its last event says why",
         };
         let file_name = source.path.file_name().unwrap_or_default();

@@ -202,7 +202,7 @@ impl Cluster {
     /// and only the known bugs of the cluster's `accept` lines do not.
     ///
     /// Failures are attributed to known Kafka bugs by replaying [`Self::scenario`]. If the replay differs from this run, for example
-    /// after [`Self::propose`], no failure is attributed.
+    /// after [`Self::propose`], no failure is attributed. An injected bug that has not changed the run leaves it without a verdict.
     pub fn judge(&self, policy: Policy) -> Judgement {
         let mut judgement = self.session.judge();
         self.mark_as_read(&judgement);
@@ -216,6 +216,10 @@ impl Cluster {
         }
         policy.accepted_stops.extend(declared.accepted_stops);
         self.attribute(&mut judgement);
+        if let Ok(scenario) = parse(self.scenario()) {
+            ScenarioInputs::new(&scenario, &Options::default(), &InputFiles::new())
+                .doubt_unused_changes(&mut judgement, self.session.world().hash());
+        }
         judgement
     }
 
