@@ -229,6 +229,8 @@ fn each_sweep_run_has_the_same_verdict_as_its_exported_scenario() {
             };
             let text = trial.scenario.to_string();
             let mut judgement = kraftsim::judge(&text).unwrap();
+            // A sweep asks whether the mutant has changed any of its runs, not each.
+            judgement.unused_changes.clear();
             judgement.policy = sweep
                 .judgement
                 .policy_with(AddedFaults::RequestsMustSucceed);

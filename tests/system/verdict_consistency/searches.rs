@@ -273,26 +273,15 @@ fn later_lines_do_not_fail_because_of_the_killed_node() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_search_from_a_line_finds_the_loss_of_an_acknowledged_change() {
-    // The invariants find this mutant without any fault. With those violations expected, only the lost user fails a path.
-    let expected = ["LIN-2", "LIN-4", "META-4"].map(|id| format!("expect violation {id}\n"));
-    let file = ScenarioFile::new(&format!(
-        "{THREE_VOTERS}admin {ADD_USER}\nadmin register-broker 11\n{CHECK_USER}{}",
-        expected.concat()
-    ));
-    let (written, mutant) = (
-        file.folder.arg("found.scenario"),
-        "--with MUTANT-ANSWER-BEFORE-COMMIT",
-    );
+    let sole_voter = THREE_VOTERS.replace("1 2 3", "1");
+    let file = ScenarioFile::new(&format!("{sole_voter}admin {ADD_USER}\n{CHECK_USER}"));
+    let written = file.folder.arg("found.scenario");
     let (status, report) = file.run_json(&format!(
-        "exhaust --drops 0 --from-line 7 --accept all {mutant} --write '{written}'"
+        "exhaust --drops 0 --crashes 0 --power-losses 1 --from-line 7 --write '{written}'"
     ));
-    assert_eq!((status, &report["verdict"]), (1, &json!("failed")));
-    assert!(
-        report["results"]["as-expected"].as_u64() > Some(1),
-        "{report}"
-    );
-    assert_eq!(
-        run_json_command(&format!("kraftsim run '{written}' {mutant}")).0,
-        1
-    );
+    assert_eq!((status, &report["verdict"]), (1, &json!("known-bug")));
+    assert!(report["results"]["passed"].as_u64() > Some(1), "{report}");
+    let (status, run) = run_json_command(&format!("kraftsim run '{written}'"));
+    assert_eq!(status, 1);
+    assert!(run.to_string().contains("COMMIT-BEFORE-SYNC"), "{run}");
 }

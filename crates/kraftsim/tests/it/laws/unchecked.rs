@@ -99,11 +99,7 @@ fn a_slow_environment_hides_no_election_storm() {
                 String::new(),
             ),
             1 => (String::new(), format!("loss 0.{millis}%")),
-            // On a link of more than a few dozen milliseconds, this timeout causes too few elections for a storm.
-            2 => (
-                format!("environment lan link {}ms", 11 + millis / 10),
-                String::new(),
-            ),
+            2 => (format!("environment lan link {millis}ms"), String::new()),
             3 => (format!("environment lan sync {millis}ms"), String::new()),
             _ => (String::new(), format!("disk 2 slow {}ms", millis / 4)),
         };
@@ -113,7 +109,7 @@ fn a_slow_environment_hides_no_election_storm() {
             )
         };
         assert_status(
-            &text("set controller.quorum.fetch.timeout.ms 300"),
+            &text("set controller.quorum.fetch.timeout.ms 200"),
             1,
             "LIVE-6",
         );
