@@ -133,7 +133,7 @@ mod tests {
 
     /// The log output of a run with one controller, and the hash of the run.
     fn run_with_log(log: &str) -> (String, u64) {
-        let text = "title \"One controller\"\ncontrollers 1\nrelease 4.4.0\nformat 1 standalone\nstart 1\nrun 1s\n";
+        let text = "title \"One controller\"\ncontrollers 1\nrelease 4.4.0\nformat 1 standalone\nstart 1\nrun until active\n";
         let scenario = parse(text).unwrap();
         let cli = TestCli::try_parse_from(["kraftsim", "--log", log]).unwrap();
         let file = tempfile::NamedTempFile::new().unwrap();
@@ -160,13 +160,15 @@ mod tests {
     fn lines_have_the_simulated_time_the_node_and_the_crate() {
         let (lines, hash) = run_with_log("raft=info,quorum_controller=info");
         let (quiet_output, quiet_hash) = run_with_log("image=error");
-        expect_test::expect![[r"
+        expect_test::expect![[r#"
             log:
                0.000000s  node 1   INFO raft: takes a role role=Unattached epoch=0
                0.000000s  node 1   INFO raft: takes a role role=Prospective epoch=0
                0.000000s  node 1   INFO raft: takes a role role=Candidate epoch=1
                0.000000s  node 1   INFO raft: takes a role role=Leader epoch=1 leader=1
-        "]]
+               3.789550s  node 1   INFO quorum_controller: claims leadership epoch=1 next_write_offset=3
+               3.789570s  node 1   INFO quorum_controller: activates: the log is empty: 6 bootstrap record(s) at metadata.version 4.4-IV2 from the zero checkpoint, in a metadata transaction epoch=1 log=Empty bootstrap_records=6 metadata_version="4.4-IV2"
+        "#]]
         .assert_eq(&format!("log:\n{lines}"));
         assert_eq!(quiet_output, "");
         assert_eq!(hash, quiet_hash, "logging must not change a run");

@@ -19,6 +19,10 @@ use crate::skip::{Skip, Subject};
 use crate::strict_property::StrictProperty;
 use crate::violation::Violation;
 
+/// How many different violations of one invariant are kept for one process. Once its metadata has diverged, almost every record brings
+/// another one, and the explanation of each replays the log.
+const MAX_MATTERS: usize = 16;
+
 #[derive(Clone, Default)]
 pub(crate) struct Reports {
     pub(crate) summary: CheckSummary,
@@ -81,7 +85,9 @@ impl Reports {
             None => other.id == id && other.breach.symptom() == symptom,
         };
         let is_new = !summary.violations.iter().any(is_same);
-        let is_other = (self.found.entry(node).or_default()).insert((id, violation.matter()));
+        let found = self.found.entry(node).or_default();
+        let has_room = found.iter().filter(|(other, _)| *other == id).count() < MAX_MATTERS;
+        let is_other = has_room && found.insert((id, violation.matter()));
         if is_new {
             self.push(violation);
         } else if is_other && own_signature.is_none() {

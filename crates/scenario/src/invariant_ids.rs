@@ -28,7 +28,11 @@ pub(crate) const BUGS: &[&str] = &[
 pub const PERMITTED_EXITS: &str = "permitted-exits";
 
 /// The skips that stop a safety check, which an `accept` line can name too.
-pub(crate) const STOPS: &[&str] = &["SNAP-3/unknown-effect", "LOG-1/changed-files"];
+pub(crate) const STOPS: &[&str] = &[
+    "SNAP-3/unknown-effect",
+    "LOG-1/changed-files",
+    "EXIT-1/unfinished-start",
+];
 
 #[cfg(test)]
 mod tests {

@@ -119,7 +119,7 @@ fn a_bootstrap_that_is_interrupted_twice_recovers_and_replays() {
 #[test]
 fn a_dry_run_is_accepted_where_the_real_upgrade_would_add_a_config() {
     const DRY_RUN: &str = "upgrade-feature eligible.leader.replicas.version 1 dry-run\n";
-    const STATE: &str = "run until answered within 70s\nexpect response NONE\nexpect no config cluster min.insync.replicas\n";
+    const STATE: &str = "run until requests-completed within 70s\nexpect response NONE\nexpect no config cluster min.insync.replicas\n";
     let exploration = explore(Profile::Setup, &[Release::V4_4_0]);
     let is_reached = |seed| {
         let text = exploration.run_seed(seed).scenario().to_string();
