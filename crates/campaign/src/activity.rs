@@ -5,13 +5,12 @@ use std::collections::BTreeMap;
 use engine::judge::Judgement;
 use serde::{Deserialize, Serialize};
 
-use crate::Summary;
-
 /// The builds of Kafka on which some runs have started a controller, each with whether one became active.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Activity(BTreeMap<String, bool>);
 
 impl Activity {
+    /// The builds of one run.
     pub fn of(judgement: &Judgement) -> Self {
         let builds = judgement.check_summary().real_builds.iter();
         builds
@@ -40,21 +39,5 @@ impl Activity {
 impl FromIterator<(String, bool)> for Activity {
     fn from_iter<I: IntoIterator<Item = (String, bool)>>(builds: I) -> Self {
         Activity(builds.into_iter().collect())
-    }
-}
-
-impl Summary {
-    /// The builds on which no controller became active. The baseline counts only if it has failed, because it runs few seeds, and a
-    /// failure of a baseline that never works must not excuse the same one of the patch.
-    pub fn builds_never_active(&self) -> Vec<String> {
-        let mut builds = Vec::from_iter(self.activity.never_active().cloned());
-        let has_failed = self
-            .compared
-            .iter()
-            .any(|failure| failure.baseline_seeds > 0);
-        if has_failed && self.baseline_activity.never_active().next().is_some() {
-            builds.push("the baseline".to_owned());
-        }
-        builds
     }
 }

@@ -29,6 +29,7 @@ mod counts;
 pub mod coverage;
 mod differences;
 mod gate;
+mod inactive_builds;
 pub mod jobs;
 mod ledger;
 mod old;

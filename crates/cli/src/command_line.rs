@@ -53,7 +53,10 @@ where
         Err(help) if !help.use_stderr() => return print_clap_message(help, &mut guarded),
         _ => {}
     }
-    let requested = Requested::by(args.get(1..).unwrap_or_default());
+    let requested = Requested::by(
+        args.get(1..).unwrap_or_default(),
+        crate::command::rehearse::path_file::lines_as_options,
+    );
     requested.begin();
     let result = match parsed {
         Ok(cli) => cli.command.run(&mut guarded),

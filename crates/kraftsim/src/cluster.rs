@@ -11,7 +11,7 @@ use std::time::Duration;
 use determinism::Time;
 use engine::observer::{EventData, JournalEntry, JournalEvent, ResponseCode};
 use engine::playback::{Files, Session};
-use invariants::CustomInvariant;
+use invariants::{CustomInvariant, Symptom};
 use records::NodeId;
 use releases::{Release, Rules};
 use scenario::action::{Declaration, EnvironmentKind, QuorumKind};
@@ -21,6 +21,9 @@ use scenario::{Command, Problem, parse_command_with_any_names};
 use world::DownReason;
 
 pub use self::typed::{Action, Error, Request, Response, State, Target};
+
+/// Identifies a violation that a caller has been told of.
+type ReadViolation = (&'static str, Symptom, Option<NodeId>);
 
 /// The timeout of a request in the scenario language.
 const STEP_TIMEOUT: Duration = Duration::from_secs(30);
@@ -56,7 +59,7 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(30);
 /// ```
 pub struct Cluster {
     pub(crate) session: Session<'static, 'static>,
-    read: RefCell<BTreeSet<unread::ReadViolation>>,
+    read: RefCell<BTreeSet<ReadViolation>>,
 }
 
 impl Cluster {

@@ -40,6 +40,7 @@ fn up_to_address(command: KafkaCommand) -> Option<&'static str> {
 pub struct ClientSettings(BTreeSet<(&'static str, &'static str)>);
 
 impl ClientSettings {
+    /// The settings that the listeners of the nodes of `plan` call for.
     pub fn of(plan: &Plan) -> Self {
         let has_secured_controller = plan.servers().any(is_controller_listener_secured);
         let brokers = || {

@@ -15,7 +15,6 @@ use disk::Operation;
 use records::NodeId;
 use releases::{Release, Rules};
 
-use self::conditions::check_condition;
 use super::command::Command;
 use super::document::{ExpectedOutcome, Scenario, Statement, statements};
 use super::limits::{MAX_COMMANDS, MAX_NODES, MAX_TIME};
@@ -143,9 +142,9 @@ impl Checker {
             Command::Action(action) => self.check_action(action, span),
             Command::Timing(timing) => self.check_timing(timing, span),
             Command::Assertion(Assertion::Expect(condition, invariant)) => {
-                check_condition(condition).and(check_else(invariant))
+                Self::check_condition(condition).and(check_else(invariant))
             }
-            Command::Assertion(Assertion::Never(condition)) => check_condition(condition),
+            Command::Assertion(Assertion::Never(condition)) => Self::check_condition(condition),
             Command::Inspection(_) | Command::Assertion(Assertion::Audit) => Ok(()),
             Command::Assertion(Assertion::Violation(id)) => names::check_violation(id),
         }
@@ -327,16 +326,16 @@ impl Checker {
         match timing {
             Timing::RunUntil(condition, _, invariant)
             | Timing::RunWhile(condition, _, invariant) => {
-                check_condition(condition)?;
+                Self::check_condition(condition)?;
                 check_else(invariant)
             }
             Timing::Admin(request) => check_admin_request(request, span).and(check_client(request)),
-            Timing::Roll(roll) => roll.until.iter().try_for_each(check_condition),
+            Timing::Roll(roll) => roll.until.iter().try_for_each(Self::check_condition),
             Timing::At(_, command) | Timing::After(_, command) => {
                 self.check_deferred(command, span)
             }
             Timing::When(condition, command) => {
-                check_condition(condition)?;
+                Self::check_condition(condition)?;
                 self.check_deferred(command, span)
             }
             _ => Ok(()),

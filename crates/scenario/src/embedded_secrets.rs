@@ -6,8 +6,6 @@ use std::sync::LazyLock;
 use records::metadata::MetadataRecord;
 use releases::{known_keys, may_be_secret};
 
-use crate::mask_urls;
-
 /// The resource type of an ACL whose resource name is the id of a delegation token, or a prefix of it.
 const DELEGATION_TOKEN: i8 = 6;
 /// A name of this length is a wildcard or a prefix that gives nothing away, and masks of it could not be told apart.
@@ -71,24 +69,6 @@ pub fn joined_line_start(value: &str) -> Option<usize> {
     after_key.into_iter().chain(after_similar_key).min()
 }
 
-/// The position from which the value of a public config may be a secret, because the name of one precedes it.
-pub fn secret_start(value: &str) -> Option<usize> {
-    let assigned = value.contains(['=', ' ']).then_some(value);
-    let assigned = assigned.and_then(crate::secrets::value_start_in_word);
-    assigned.into_iter().chain(joined_line_start(value)).min()
-}
-
-/// Replaces by `*` each byte of the value of a public config that may belong to a secret.
-pub fn mask_value(value: &str) -> String {
-    let start = secret_start(value).unwrap_or(value.len());
-    mask_urls(value)[..start].to_owned() + &"*".repeat(value.len() - start)
-}
-
-/// Whether this value of a config may be a credential, or contain one.
-pub fn is_secret(key: &str, value: &str) -> bool {
-    may_be_secret(key) || mask_value(value) != value
-}
-
 /// Whether the resource name of an ACL shows the id of a delegation token.
 pub fn is_token_id(resource_type: i8, name: &str) -> bool {
     resource_type == DELEGATION_TOKEN && name.len() > MAX_PUBLIC_PREFIX_BYTES
@@ -109,7 +89,7 @@ pub fn token_id_field(record: &MetadataRecord) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
-    use super::mask_value;
+    use crate::mask_value;
 
     #[test]
     fn only_what_follows_the_name_of_a_secret_is_masked() {

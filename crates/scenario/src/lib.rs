@@ -68,7 +68,7 @@ pub use check::check;
 pub use command::Command;
 pub use condition::Condition;
 pub use document::{ExpectedOutcome, Scenario, ScenarioLine, Statement};
-pub use embedded_secrets::{is_secret, mask_value, token_id_field};
+pub use embedded_secrets::token_id_field;
 pub use invariant_ids::PERMITTED_EXITS;
 pub use limits::VERSION;
 pub use names::{check_feature, feature_level};
@@ -78,7 +78,7 @@ pub use parse::{
 };
 pub use problem::Problem;
 pub use rewrite::line_ending;
-pub use secrets::without_secrets;
+pub use secrets::{is_secret, mask_value, secret_start, without_secrets};
 pub use span::{LineColumn, Span, Spanned};
 pub use token::unquoted;
 pub use url::mask_urls;

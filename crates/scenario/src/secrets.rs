@@ -10,7 +10,7 @@ use crate::embedded_secrets::{is_token_id, joined_line_start};
 use crate::old::parse_command_as_written;
 use crate::token::tokenize;
 use crate::verbs::declaration::NODE_GROUPS;
-use crate::{Command, Problem, Span, is_secret, mask_urls, mask_value};
+use crate::{Command, Problem, Span, mask_urls};
 
 /// The word for the ACLs of delegation tokens.
 const TOKEN_RESOURCE: &str = "delegation-token";
@@ -331,7 +331,7 @@ fn mask_heuristically(text: &str, kind: TextKind) -> String {
     }
 }
 
-pub(crate) fn value_start_in_word(word: &str) -> Option<usize> {
+fn value_start_in_word(word: &str) -> Option<usize> {
     value_start(word, TextKind::Word)
 }
 
@@ -381,4 +381,22 @@ fn asterisks(value: &str) -> String {
         }
     };
     value.chars().map(mask_char).collect()
+}
+
+/// The position from which the value of a public config may be a secret, because the name of one precedes it.
+pub fn secret_start(value: &str) -> Option<usize> {
+    let assigned = value.contains(['=', ' ']).then_some(value);
+    let assigned = assigned.and_then(value_start_in_word);
+    assigned.into_iter().chain(joined_line_start(value)).min()
+}
+
+/// Replaces by `*` each byte of the value of a public config that may belong to a secret.
+pub fn mask_value(value: &str) -> String {
+    let start = secret_start(value).unwrap_or(value.len());
+    mask_urls(value)[..start].to_owned() + &"*".repeat(value.len() - start)
+}
+
+/// Whether this value of a config may be a credential, or contain one.
+pub fn is_secret(key: &str, value: &str) -> bool {
+    may_be_secret(key) || mask_value(value) != value
 }

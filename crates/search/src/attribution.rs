@@ -27,9 +27,8 @@ use invariants::known_failures::{KNOWN_FAILURES, KnownFailure, Precondition};
 use invariants::{Explanation, Symptom};
 use releases::{KNOWN_BUGS, KnownBug};
 
-use self::repeats::period_of;
 use super::failure::Failure;
-use super::rerunnable::{Evidence, Rerun, Rerunnable};
+use super::rerunnable::{Evidence, Rerun, Rerunnable, period_of};
 
 /// The number of control runs, which use other schedules (delays and faults) to show that a fix did not help by coincidence.
 const CONTROL_SCHEDULES: u64 = 4;

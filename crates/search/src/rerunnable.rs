@@ -1,6 +1,7 @@
 //! [`Rerunnable`]: what the attribution of failures needs from a run.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use determinism::Time;
 use invariants::known_failures::{KnownFailure, Precondition};
@@ -118,4 +119,19 @@ pub(crate) trait Rerunnable {
     fn occurs_without(&self, ids: &[&str], failure: &Failure) -> bool {
         ids.is_empty() || (self.rerun(ids, None)).is_some_and(|run| run.evidence.has(failure))
     }
+}
+
+/// The times at which a `rerun` can have the failure that `run` has at this time. With the same schedule, they end where `run` has it
+/// the next time, and begin at `at` unless that is its first. With another schedule, any time can correspond to it.
+pub(crate) fn period_of(
+    run: &Evidence,
+    failure: &Failure,
+    at: Time,
+    rerun: &Evidence,
+) -> Range<Time> {
+    let same = run.failures.iter().filter(|(other, _)| other == failure);
+    let mut times = same.filter_map(|(_, time)| (run.events == rerun.events).then_some(*time));
+    let next = times.clone().filter(|time| *time > at).min();
+    let is_repeat = times.any(|time| time < at);
+    (if is_repeat { at } else { Time::ZERO })..next.unwrap_or(Time::MAX)
 }

@@ -112,7 +112,11 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
     if options.release.is_some() || !options.bug_overrides.is_empty() {
         allow_redundant_bug_lines(&mut lines);
     }
-    if let Some(release) = options.release {
+    // A second line would replace an unused one, which is an error.
+    let declares_release = lines[..insert_at].iter().any(|line| {
+        matches!(line, ScenarioLine::Statement(statement) if matches!(statement.command.value, Command::Declaration(Declaration::Release(_))))
+    });
+    if let Some(release) = options.release.filter(|_| !declares_release) {
         let command = Command::Declaration(Declaration::Release(release));
         lines.insert(0, ScenarioLine::Statement(Statement::new(command)));
     }

@@ -14,7 +14,6 @@ use terminal::{Console, Exit, Layout, Style};
 use viewer::summary::Summary;
 
 use super::{CommandOutcome, Forms, file, headline};
-use crate::command::rehearse::path_file;
 use crate::report_file;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -51,13 +50,13 @@ fn options(words: &[OsString]) -> Vec<(&[u8], Option<&OsStr>)> {
 }
 
 impl Requested {
-    /// `words` begin with the subcommand.
-    pub(crate) fn by(words: &[OsString]) -> Self {
+    /// `words` begin with the subcommand. `options_in` reads a path file.
+    pub(crate) fn by(words: &[OsString], options_in: fn(&Path) -> Vec<OsString>) -> Self {
         let given = options(words);
         let paths = given.iter().filter(|(name, _)| *name == b"path");
         let lines: Vec<OsString> = paths
             .filter_map(|(_, file)| *file)
-            .flat_map(|file| path_file::lines_as_options(Path::new(file)))
+            .flat_map(|file| options_in(Path::new(file)))
             .collect();
         let mut forms = Vec::new();
         for (name, value) in options(&lines).into_iter().chain(given.iter().copied()) {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use invariants::{Symptom, Violation};
 
 use super::evidence::{ExpectedFailures, ExpectedViolation};
-use super::judgement::JudgedViolation;
+use super::judged_violation::JudgedViolation;
 
 /// Sets `is_covered` and `is_hidden` of all entries.
 pub(super) fn update(entries: &mut [JudgedViolation], expected: &ExpectedFailures) {

@@ -16,25 +16,10 @@ use super::doubt::Doubt;
 use super::evidence::{
     ExpectedFailures, FailedLine, Origin, UnacknowledgedRequest, candidates, exit_of,
 };
+use super::judged_violation::JudgedViolation;
 use super::policy::{AddedFaults, Policy, Status, Transcript};
 use super::result::{Acceptance, KnownBugsHit, RunResult};
 use super::skip_notes::{omission_notes, stop_warnings};
-
-/// A violation, or the exit of a process, with its known causes.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct JudgedViolation {
-    pub violation: Violation,
-    /// The ids of the known bugs or documented findings behind the violation. Empty for a new failure; `None` before attribution.
-    pub causes: Option<Vec<&'static str>>,
-    pub(crate) origin: Origin,
-    /// Whether an earlier violation has the same invariant and symptom.
-    pub(super) is_repeat: bool,
-    /// Whether it is a repeat that adds no cause, or has not been attributed.
-    pub(super) is_hidden: bool,
-    /// Whether a line `expect violation` covers it.
-    pub(super) is_covered: bool,
-}
 
 /// The verdict on one run, with its reasons. `Display` prints them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

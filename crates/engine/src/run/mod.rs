@@ -42,6 +42,7 @@ mod refused_items;
 mod registered_brokers;
 mod requests;
 mod responses;
+mod role_state;
 mod roles;
 #[expect(
     clippy::module_inception,

@@ -1,7 +1,5 @@
 //! The names that `let` gives to nodes, and the roles that move to another node while a fault on the first one lasts.
 
-use std::collections::BTreeMap;
-
 use records::NodeId;
 use scenario::action::{
     Action, ClockChange, Declaration, MachineAction, MessageRange, NetworkAction, NodeName,
@@ -11,23 +9,7 @@ use scenario::{Command, Problem, Span, Spanned};
 use world::{Direction, DiskState, Machine};
 
 use super::Run;
-
-#[derive(Clone, Debug, Default)]
-pub(super) struct Roles {
-    pub(super) names: BTreeMap<NodeName, NodeId>,
-    faults: Vec<RoleFault>,
-}
-
-/// A fault on a node that its command has selected by a role.
-#[derive(Clone, Debug)]
-struct RoleFault {
-    role: NodeSelector,
-    node: NodeId,
-    /// The number of processes that the node had started.
-    starts: u32,
-    action: Action,
-    position: usize,
-}
+use super::role_state::RoleFault;
 
 /// A role in a command that no longer selects a node on which it has put a fault that lasts.
 #[derive(Clone, Debug)]

@@ -17,7 +17,7 @@ use super::output_log::OutputLog;
 use super::placeholders::IdPlaceholders;
 use super::registered_brokers::RegisteredBrokers;
 use super::responses::{describe, kraft_version_detail, response_code};
-use super::roles::Roles;
+use super::role_state::Roles;
 use super::setting::ClusterSpec;
 use super::snapshot_readers::SnapshotReaders;
 use crate::observer::{EventDetail, JournalEntry, JournalEvent, Observer, ResponseCode};

@@ -1,13 +1,8 @@
 //! Fails a test that drops a [`Cluster`] without having read its violations.
 
 use engine::judge::{JudgedViolation, Judgement};
-use invariants::Symptom;
-use records::NodeId;
 
-use super::Cluster;
-
-/// Identifies a violation that a caller has been told of.
-pub(super) type ReadViolation = (&'static str, Symptom, Option<NodeId>);
+use super::{Cluster, ReadViolation};
 
 fn identity(entry: &JudgedViolation) -> ReadViolation {
     let violation = &entry.violation;

@@ -12,11 +12,11 @@ impl Checker {
         }
         Ok(())
     }
-}
 
-pub(super) fn check_condition(condition: &Condition) -> CheckResult {
-    (condition.clauses.iter()).try_for_each(|clause| match clause.fact.unquantified() {
-        Fact::File(file) => names::check_file(&file.value.path, &file.span),
-        _ => Ok(()),
-    })
+    pub(super) fn check_condition(condition: &Condition) -> CheckResult {
+        (condition.clauses.iter()).try_for_each(|clause| match clause.fact.unquantified() {
+            Fact::File(file) => names::check_file(&file.value.path, &file.span),
+            _ => Ok(()),
+        })
+    }
 }

@@ -1,13 +1,10 @@
 //! Tells apart the occurrences of a failure that a run has several times.
 
-use std::ops::Range;
-
 use determinism::Time;
 use invariants::Violation;
 
 use super::{Attribution, Bugs};
 use crate::failure::Failure;
-use crate::rerunnable::Evidence;
 
 impl<'a> Attribution<'a> {
     /// The bugs that were named for this failure at another time, if their fix removes it at this time too. Trying all bugs again would
@@ -30,19 +27,4 @@ impl<'a> Attribution<'a> {
         let mut violations = self.simulation.observations().violations_and_repeats();
         violations.find(|violation| violation.at == at && Failure::of(violation) == *failure)
     }
-}
-
-/// The times at which a `rerun` can have the failure that `run` has at this time. With the same schedule, they end where `run` has it
-/// the next time, and begin at `at` unless that is its first. With another schedule, any time can correspond to it.
-pub(super) fn period_of(
-    run: &Evidence,
-    failure: &Failure,
-    at: Time,
-    rerun: &Evidence,
-) -> Range<Time> {
-    let same = run.failures.iter().filter(|(other, _)| other == failure);
-    let mut times = same.filter_map(|(_, time)| (run.events == rerun.events).then_some(*time));
-    let next = times.clone().filter(|time| *time > at).min();
-    let is_repeat = times.any(|time| time < at);
-    (if is_repeat { at } else { Time::ZERO })..next.unwrap_or(Time::MAX)
 }

@@ -2,9 +2,11 @@
 
 mod old;
 mod reader;
+mod version;
 
 pub(crate) use self::reader::PathFile;
 use self::reader::{Reader, name_and_rest, without_comment};
+use self::version::VERSION;
 use super::settings::SettingParser;
 use super::steps::Steps;
 use files::limits::MAX_CONFIG_BYTES;
@@ -12,8 +14,6 @@ use files::text_file;
 use rehearse::input::rehearsal::of_problem;
 use std::path::Path;
 use terminal::Diagnosis;
-
-const VERSION: u64 = 2;
 
 pub(crate) fn read_text(file: &Path) -> Result<String, Diagnosis> {
     text_file::read(file, MAX_CONFIG_BYTES).map_err(|reason| {

@@ -6,42 +6,19 @@
 use std::path::Path;
 
 use itertools::Itertools as _;
-use rehearse::planning::{PathLine, PathStep, Setup};
+use rehearse::planning::{PathStep, Setup};
 use scenario::action::{DiskAction, Format, Nodes, ProcessAction, ReformatPolicy};
 use scenario::{Action, Command};
 use terminal::Diagnosis;
 
 use super::super::settings::{FILE_OPTIONS, resolve_files};
 use super::super::steps::is_step;
-use super::VERSION;
 use super::reader::{PathFile, Reader, name_and_rest, without_comment};
+use super::version::{MissingVersion, VERSION};
 
 /// The options that are scenario commands too.
 const SHARED_NAMES: &str = "roll stop start kill upgrade-feature downgrade-feature add-voter remove-voter \
     unregister-controller unregister-broker";
-
-/// How a file without a `version` line was read.
-#[derive(Debug)]
-pub(crate) struct MissingVersion {
-    pub(crate) version: u64,
-    /// The steps in the other version, if the file is valid in both, and they differ.
-    pub(crate) other_lines: Option<Vec<PathLine>>,
-    /// The locations of the lines that differ.
-    pub(crate) locations: Vec<String>,
-}
-
-impl MissingVersion {
-    pub(crate) fn describe(&self) -> String {
-        let meaning = match self.version {
-            _ if self.other_lines.is_none() => "",
-            VERSION => ", in which `crash`, `wipe` and `format` leave their nodes down",
-            _ => {
-                ", in which `crash`, `wipe` and `format` also start their nodes, and `roll RELEASE` leaves out the brokers"
-            }
-        };
-        format!("The path is read as `version {}`{meaning}.", self.version)
-    }
-}
 
 /// Reads a file in each version. Version 1 needed no `version` line, but had no parameters.
 pub(super) fn read_without_version(

@@ -13,7 +13,7 @@ use terminal::Diagnosis;
 use super::super::args::RehearseArgs;
 use super::super::settings::{SettingParser, resolve_files};
 use super::super::steps::{self, Steps, is_step, step_names};
-use super::old::MissingVersion;
+use super::version::MissingVersion;
 
 /// The most commands of a file. Those in a `repeat` count once for each repetition.
 const MAX_COMMANDS: usize = 1_000;

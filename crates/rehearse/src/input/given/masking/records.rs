@@ -127,7 +127,7 @@ impl Masker {
         if !self.has_masked_fields && (is_whole || masked != value) {
             self.replace(&config.name, value, &masked);
         }
-        let start = scenario::embedded_secrets::secret_start(text);
+        let start = scenario::secret_start(text);
         if let Some(start) = start.filter(|start| !is_whole && *start < value.len()) {
             let rest = &mut value[start..];
             self.replace(&config.name, rest, &vec![MASK; rest.len()]);
