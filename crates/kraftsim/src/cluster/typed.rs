@@ -216,28 +216,33 @@ impl Cluster {
         }
         policy.accepted_stops.extend(declared.accepted_stops);
         self.attribute(&mut judgement);
-        if let Ok(scenario) = parse(self.scenario()) {
-            ScenarioInputs::new(&scenario, &Options::default(), &InputFiles::new())
-                .doubt_unused_changes(&mut judgement, self.session.world().hash());
+        if judgement.passed()
+            && let Ok(scenario) = parse(self.scenario())
+        {
+            let (options, files) = (Options::default(), InputFiles::new());
+            let inputs = ScenarioInputs::new(&scenario, &options, &files);
+            let effects = inputs.change_effects(|reverted| {
+                inputs.differs_with(reverted, None) || !self.is_replayed_by(&scenario)
+            });
+            judgement.unused_changes = search::unused_changes([&effects]);
         }
         judgement
     }
 
+    fn is_replayed_by(&self, scenario: &scenario::Scenario) -> bool {
+        let world = self.session.world();
+        let stop = StopRule::Stuck(world.now());
+        run_until(scenario, &Options::default(), stop, &mut no_files)
+            .is_ok_and(|trial| trial.run.world().hash() == world.hash())
+    }
+
     pub(super) fn attribute(&self, judgement: &mut Judgement) {
-        let (world, options) = (self.session.world(), Options::default());
         if judgement.needs_causes()
             && let Ok(scenario) = parse(self.scenario())
-            && (self.session.run().has_real_node()
-                || run_until(
-                    &scenario,
-                    &options,
-                    StopRule::Stuck(world.now()),
-                    &mut no_files,
-                )
-                .is_ok_and(|trial| trial.run.world().hash() == world.hash()))
+            && (self.session.run().has_real_node() || self.is_replayed_by(&scenario))
         {
-            ScenarioInputs::new(&scenario, &options, &InputFiles::new())
-                .attribute(judgement, world.events());
+            ScenarioInputs::new(&scenario, &Options::default(), &InputFiles::new())
+                .attribute(judgement, self.session.world().events());
         }
     }
 
