@@ -157,16 +157,11 @@ fn all_entry_points_agree_on_generated_scenarios() {
             .lines()
             .find_map(|line| line.strip_prefix("seed "))
             .unwrap();
-        let seeds =
-            &file.run_json(&format!("run --seeds {seed}..={seed}")).1["scenarios"][0]["seeds"];
+        let (status, document) = file.run_json(&format!("run --seeds {seed}..={seed}"));
+        let seeds = &document["scenarios"][0]["seeds"];
         // `--seeds` only counts a fault that meets nothing.
         if seeds["missed_faults"] == serde_json::json!({}) {
-            let is_open = seeds["results"]["no-verdict"] == 1;
-            assert_eq!(
-                seeds["failed"][0].is_null() && !is_open,
-                judgement.passed(),
-                "{text}"
-            );
+            assert_eq!(status == 0, judgement.passed(), "{text}");
         }
         assert_same(&json_results(seeds), &results(&judgement.checks()), &text);
 
