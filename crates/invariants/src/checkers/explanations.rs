@@ -37,7 +37,9 @@ impl Invariants {
     fn unexplained(&self, now: Time, node: NodeId) -> impl Iterator<Item = &Violation> {
         let summary = &self.reports.summary;
         let repeats = summary.repeats().iter().rev();
-        let repeats = repeats.take_while(move |repeat| repeat.at == now);
+        // Each explanation replays the log. Reruns find the causes of the further repeats.
+        let has_room = summary.explanations.len() < 32;
+        let repeats = repeats.take_while(move |repeat| has_room && repeat.at == now);
         summary
             .violations()
             .iter()
