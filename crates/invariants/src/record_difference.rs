@@ -1,6 +1,6 @@
 //! Finds and describes the records in which two metadata images, batches or lists differ.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use image::{Dialect, MetadataImage};
 use raft_log::batch::{Batch, RecordView};
@@ -45,25 +45,38 @@ pub(super) fn differing_records(
         });
         records
     };
-    let [expected, actual] = [expected, actual].map(records);
-    let unmatched = |records: &[VersionedRecord], others: &[VersionedRecord], is_missing| {
-        let text = |record: &VersionedRecord| format!("{record:?}");
-        let others: BTreeSet<String> = others.iter().map(text).collect();
-        let records = records
-            .iter()
-            .filter(|record| !others.contains(&text(record)));
-        let differing = records.map(|record| DifferingRecord {
-            key: Key::of(&record.record),
-            record: record.clone(),
-            is_missing,
-        });
-        differing.collect::<Vec<_>>()
-    };
+    let [expected, actual] = [expected, actual].map(|image| {
+        let keyed = |entry: VersionedRecord| (Key::of(&entry.record), entry);
+        records(image).into_iter().map(keyed).collect::<Vec<_>>()
+    });
     [
         unmatched(&expected, &actual, true),
         unmatched(&actual, &expected, false),
     ]
     .concat()
+}
+
+/// The `records` that are not among the `others`.
+fn unmatched(
+    records: &[(Key, VersionedRecord)],
+    others: &[(Key, VersionedRecord)],
+    is_missing: bool,
+) -> Vec<DifferingRecord> {
+    let mut by_key: BTreeMap<&Key, Vec<&VersionedRecord>> = BTreeMap::new();
+    for (key, record) in others {
+        by_key.entry(key).or_default().push(record);
+    }
+    let is_matched = |key, record| by_key.get(key).is_some_and(|all| all.contains(&record));
+    let differing = records
+        .iter()
+        .filter(|(key, record)| !is_matched(key, record));
+    differing
+        .map(|(key, record)| DifferingRecord {
+            key: key.clone(),
+            record: record.clone(),
+            is_missing,
+        })
+        .collect()
 }
 
 /// Describes the first missing and the first additional record; `None` if there are no records. `topic_name` resolves topic ids.

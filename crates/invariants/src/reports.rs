@@ -19,10 +19,6 @@ use crate::skip::{Skip, Subject};
 use crate::strict_property::StrictProperty;
 use crate::violation::Violation;
 
-/// How many different violations of one invariant are kept for one process. Once its metadata has diverged, almost every record brings
-/// another one, and the explanation of each replays the log.
-const MAX_MATTERS: usize = 16;
-
 #[derive(Clone, Default)]
 pub(crate) struct Reports {
     pub(crate) summary: CheckSummary,
@@ -86,8 +82,7 @@ impl Reports {
         };
         let is_new = !summary.violations.iter().any(is_same);
         let found = self.found.entry(node).or_default();
-        let has_room = found.iter().filter(|(other, _)| *other == id).count() < MAX_MATTERS;
-        let is_other = has_room && found.insert((id, violation.matter()));
+        let is_other = found.insert((id, violation.matter()));
         if is_new {
             self.push(violation);
         } else if is_other && own_signature.is_none() {
@@ -229,6 +224,16 @@ mod tests {
             .map(|found| found.at)
             .collect();
         assert_eq!(times, [7, 8].map(Time::from_secs));
+    }
+
+    #[test]
+    fn no_number_of_repeats_hides_a_further_one() {
+        let mut reports = Reports::default();
+        for offset in 0..100 {
+            let breach = Breach::ImageDiffers { offset }.with_difference(format!("topic {offset}"));
+            reports.add(Time::ZERO, Some(NodeId(1)), check("SNAP-3"), breach);
+        }
+        assert_eq!(reports.summary.repeats.len(), 99);
     }
 
     #[test]

@@ -37,9 +37,7 @@ impl Invariants {
     fn unexplained(&self, now: Time, node: NodeId) -> impl Iterator<Item = &Violation> {
         let summary = &self.reports.summary;
         let repeats = summary.repeats().iter().rev();
-        // Each explanation replays the log. Reruns find the causes of the further repeats.
-        let has_room = summary.explanations.len() < 32;
-        let repeats = repeats.take_while(move |repeat| has_room && repeat.at == now);
+        let repeats = repeats.take_while(move |repeat| repeat.at == now);
         summary
             .violations()
             .iter()

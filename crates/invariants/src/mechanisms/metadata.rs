@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::sync::OnceLock;
 
 use image::loader::BatchLoader;
 use image::{Dialect, MetadataImage, Provenance};
@@ -54,6 +55,8 @@ struct RiskyDelta {
     offsets: Range<i64>,
     /// Whether a snapshot stood for the records.
     is_snapshot: bool,
+    /// Finding it replays the log, and committed records do not change.
+    damage: OnceLock<Vec<Damage>>,
 }
 
 impl Deliveries {
@@ -115,6 +118,7 @@ impl Deliveries {
                         release,
                         offsets,
                         is_snapshot,
+                        damage: OnceLock::new(),
                     });
                 }
             }
@@ -139,6 +143,7 @@ impl Deliveries {
         let expected = replay.image_at(offset);
         let difference = |image: &MetadataImage| replay.difference(&expected, image);
         let process = self.processes.get(&node).cloned().unwrap_or_default();
+        let wrong = difference(&actual);
         let mut damage = Vec::new();
         for delta in &self.deltas {
             let has_reached_node = match checked {
@@ -147,7 +152,7 @@ impl Deliveries {
                 _ => process.snapshot_end >= delta.offsets.end,
             };
             if has_reached_node && delta.offsets.end <= offset + 1 {
-                damage.extend(delta.damage(logs).unwrap_or_default());
+                damage.extend(delta.damage(logs).iter().cloned());
             }
         }
         if let (Checked::Stable(..), Some(lost)) = (checked, process.reverted_record(logs)) {
@@ -159,14 +164,14 @@ impl Deliveries {
             _ => process.snapshot_end,
         };
         let earlier = self.loaded_snapshots.range(..last_snapshot).copied();
-        for end in earlier.chain([last_snapshot]).filter(|end| *end > 0) {
-            if let Some(image) = replay.through_snapshot(end, offset) {
+        let is_partition = |record: &DifferingRecord| matches!(record.key, Key::Partition(..));
+        if wrong.iter().any(is_partition) {
+            for image in replay.through_snapshots(earlier.chain([last_snapshot]), offset) {
                 let mut records = difference(&image);
-                records.retain(|record| matches!(record.key, Key::Partition(..)));
+                records.retain(is_partition);
                 damage.push((KnownBug::ELR_NOT_IN_SNAPSHOT, records));
             }
         }
-        let wrong = difference(&actual);
         damage.retain(|(_, records)| records.iter().any(|record| wrong.contains(record)));
         let causes: BTreeSet<_> = damage.iter().map(|(bug, _)| bug.id).collect();
         let is_predicted = |record| damage.iter().any(|(_, records)| records.contains(record));
@@ -196,7 +201,12 @@ type Damage = (&'static KnownBug, Vec<DifferingRecord>);
 
 impl RiskyDelta {
     /// For each bug of deltas, the records in which the model's loader differs from one without the bug.
-    fn damage(&self, logs: &Logs) -> Option<Vec<Damage>> {
+    fn damage(&self, logs: &Logs) -> &[Damage] {
+        let find = || self.find_damage(logs).unwrap_or_default();
+        self.damage.get_or_init(find)
+    }
+
+    fn find_damage(&self, logs: &Logs) -> Option<Vec<Damage>> {
         let rules = self.release.rules();
         let replay = Replay::new(logs, &rules)?;
         let base = replay.image_at(self.offsets.start - 1);
@@ -303,12 +313,21 @@ impl<'a> Replay<'a> {
         replay.image_at(last, self.committed, &[], &self.dialect)
     }
 
-    /// Like [`Self::load`], for the snapshot that the release writes of the right image.
-    fn through_snapshot(&self, end: i64, last: i64) -> Option<MetadataImage> {
-        let image = self.image_at(end - 1);
-        let version = image.features().metadata_version()?;
-        let records = image.snapshot_records(version, &self.dialect).ok()?;
-        Some(self.load(end, &records, last))
+    /// Like [`Self::load`], for each snapshot that the release writes of the right image, and that loses something. The `ends` ascend.
+    fn through_snapshots(
+        &self,
+        ends: impl Iterator<Item = i64>,
+        last: i64,
+    ) -> impl Iterator<Item = MetadataImage> {
+        let (mut next, mut image) = (self.start.first_offset, self.start.initial_image.clone());
+        ends.filter(|end| *end > 0).filter_map(move |end| {
+            image = self.continued(next, image.clone(), end - 1);
+            next = next.max(end);
+            let version = image.features().metadata_version()?;
+            let records = image.snapshot_records(version, &self.dialect).ok()?;
+            let loaded = self.load(end, &records, end - 1);
+            (loaded.hash() != image.hash()).then(|| self.continued(end, loaded, last))
+        })
     }
 
     /// The differing records, except those that the log does not determine for every release and every part of a node.
