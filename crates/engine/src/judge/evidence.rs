@@ -8,6 +8,7 @@ use node::ExitReason;
 use records::NodeId;
 use scenario::{Problem, Span};
 
+use super::judged_violation::JudgedViolation;
 use crate::run::Effect;
 
 /// The source of a violation. The [`Exits`](super::Exits) policy selects the sources that fail a run.
@@ -59,9 +60,23 @@ pub(crate) struct ExpectedViolation {
     pub(crate) bug: Option<&'static str>,
     /// When the line was executed.
     pub(crate) at: Time,
+    /// How the line fails if only other causes have violated the invariants of its bug.
+    pub(crate) other_cause: Problem,
 }
 
 impl ExpectedViolation {
+    /// Whether the line names a bug, and all that it can cover has turned out to have other causes.
+    pub(super) fn misses_its_bug(&self, entries: &[JudgedViolation]) -> bool {
+        let mut seen = (entries.iter())
+            .filter(|entry| self.may_cover(&entry.violation))
+            .peekable();
+        let lacks = |entry: &JudgedViolation, bug| {
+            (entry.causes.as_ref()).is_some_and(|causes| !causes.contains(&bug))
+        };
+        self.bug
+            .is_some_and(|bug| seen.peek().is_some() && seen.all(|entry| lacks(entry, bug)))
+    }
+
     /// Whether `violation` is of the line's invariant, and not an exit after the line.
     pub(super) fn may_cover(&self, violation: &Violation) -> bool {
         self.invariants.contains(&violation.id)

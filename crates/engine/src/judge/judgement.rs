@@ -389,12 +389,24 @@ impl Judgement {
             entry.expect("the selection keeps the order").causes = Some(causes);
         }
         cover::update(&mut self.violations, &self.expected);
+        for line in &self.expected.lines {
+            let failed = FailedLine {
+                problem: line.other_cause.clone(),
+                requirement: None,
+                unmet_clauses: None,
+            };
+            if line.misses_its_bug(&self.violations) && !self.failed_lines.contains(&failed) {
+                self.failed_lines.push(failed);
+            }
+        }
     }
 
     /// Adds line numbers to all problems, given the source text of the scenario.
     pub fn add_line_numbers(&mut self, text: &str) {
         let lines = self.failed_lines.iter_mut().map(|line| &mut line.problem);
+        let expected = self.expected.lines.iter_mut();
         for problem in lines
+            .chain(expected.map(|line| &mut line.other_cause))
             .chain(&mut self.warnings)
             .chain(&mut self.notes)
             .chain(&mut self.mismatches)

@@ -5,7 +5,7 @@ use invariants::{Invariants, Violation};
 use records::NodeId;
 use scenario::action::Nodes;
 use scenario::condition::Fact;
-use scenario::{Condition, Span};
+use scenario::{Condition, Problem, Span};
 
 use super::scenario_agent::ScenarioAgent;
 use super::violation_filter::ViolationFilter;
@@ -79,6 +79,10 @@ impl ScenarioAgent {
             bug: canonical_name(id).filter(|_| !run.has_used_jars()),
             invariants: ids,
             at,
+            other_cause: Problem::new(
+                span.clone(),
+                format!("expected a violation by {id}; only other causes violated its invariants"),
+            ),
         });
     }
 }

@@ -5,7 +5,7 @@ use kraftsim::judge::RunResult;
 use kraftsim::{Cluster, Error};
 
 use crate::tier::by_tier;
-use crate::workdir::{Workdir, assert_contains, strings_at};
+use crate::workdir::{Workdir, assert_contains, repo_file, strings_at};
 
 const HEADER: &str = "controllers 1 2 3\nbrokers 11\n";
 const START: &str = "format all\nstart all\nrun until stable\n";
@@ -162,6 +162,15 @@ fn each_cause_needs_one_line_and_no_more() {
 }
 
 #[test]
+fn a_line_that_names_a_bug_is_not_met_by_an_accepted_one() {
+    let text = repo_file("simulations/museum/PARTIAL-BOOTSTRAP.scenario");
+    let text = text.replace("expect violation BOOT-1", "expect violation KAFKA-20839");
+    let command = "run a.scenario --accept PARTIAL-BOOTSTRAP";
+    let message = "expected a violation by KAFKA-20839";
+    Workdir::with_scenario(&text).expect(command, 1, &[message]);
+}
+
+#[test]
 fn every_lost_bootstrap_user_is_named() {
     for seed in 0..by_tier(1, 6, 40) {
         let mut rng = Rng::from_seed(seed);
@@ -190,8 +199,7 @@ fn a_cluster_whose_violation_was_never_read_fails_its_test() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_wait_that_only_follows_from_a_known_bug_is_named_after_it() {
-    let text =
-        crate::workdir::repo_file("tests/inputs/saved-seeds/stop-of-a-needed-voter.scenario");
+    let text = repo_file("tests/inputs/saved-seeds/stop-of-a-needed-voter.scenario");
     let command = "run a.scenario --accept VOTERS-AFTER-TRUNCATION";
     Workdir::with_scenario(&text).expect(command, 0, &[]);
     // No cluster could fulfil this wait, with or without the bug.
