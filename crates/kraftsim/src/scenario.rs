@@ -84,8 +84,6 @@ pub(crate) fn judge_variant(
     let (options, files) = (Options::default(), InputFiles::new());
     let inputs = ScenarioInputs::new(&scenario, &options, &files);
     inputs.attribute(&mut outcome.judgement, outcome.events);
-    let effects = inputs.change_effects(|reverted| {
-        !outcome.expectations_hold() || inputs.differs_with(reverted, Some(outcome.hash))
-    });
+    let effects = inputs.effects_on(&outcome.judgement, Some(outcome.hash));
     Ok((outcome.judgement, effects))
 }

@@ -37,12 +37,9 @@ impl ScenarioInputs<'_> {
         effects
     }
 
-    /// Takes the verdict from a passed run with this `hash`, if a bug or a rule set of its lines has not changed it.
-    pub fn doubt_unused_changes(self, judgement: &mut Judgement, hash: u64) {
-        if judgement.passed() {
-            let effects = self.change_effects(|reverted| self.differs_with(reverted, Some(hash)));
-            judgement.unused_changes = unused_changes([&effects]);
-        }
+    /// The effects on the one run that has this `judgement` and `hash`. A failed run needs no rerun, because its verdict stands.
+    pub fn effects_on(self, judgement: &Judgement, hash: Option<u64>) -> ChangeEffects {
+        self.change_effects(|reverted| !judgement.passed() || self.differs_with(reverted, hash))
     }
 
     /// Whether the run has other events, files or output with the `reverted` options. Its `hash`, if that is known, often saves a rerun.

@@ -48,7 +48,8 @@ impl Replay {
         let options = Options::default();
         let inputs = ScenarioInputs::new(&scenario, &options, &loader.loaded);
         inputs.attribute(&mut judgement, history.outcome().events);
-        inputs.doubt_unused_changes(&mut judgement, history.outcome().hash);
+        let effects = inputs.effects_on(&judgement, Some(history.outcome().hash));
+        judgement.unused_changes = search::unused_changes([&effects]);
         Ok(Replay {
             judgement,
             lanes: Lanes::from_history(&history),

@@ -221,10 +221,10 @@ impl Cluster {
         {
             let (options, files) = (Options::default(), InputFiles::new());
             let inputs = ScenarioInputs::new(&scenario, &options, &files);
-            let effects = inputs.change_effects(|reverted| {
-                inputs.differs_with(reverted, None) || !self.is_replayed_by(&scenario)
-            });
-            judgement.unused_changes = search::unused_changes([&effects]);
+            let unused = search::unused_changes([&inputs.effects_on(&judgement, None)]);
+            if !unused.is_empty() && self.is_replayed_by(&scenario) {
+                judgement.unused_changes = unused;
+            }
         }
         judgement
     }
