@@ -133,7 +133,7 @@ mod tests {
 
     /// The log output of a run with one controller, and the hash of the run.
     fn run_with_log(log: &str) -> (String, u64) {
-        let text = "title \"One controller\"\ncontrollers 1\nrelease 4.4.0\nformat 1 standalone\nstart 1\nrun until active\n";
+        let text = "title \"One controller\"\ncontrollers 1\nrelease 4.4.0\nformat 1 standalone\nstart 1\nrun until active within 10s\n";
         let scenario = parse(text).unwrap();
         let cli = TestCli::try_parse_from(["kraftsim", "--log", log]).unwrap();
         let file = tempfile::NamedTempFile::new().unwrap();
