@@ -125,7 +125,9 @@ fn no_command_line_is_bad_input() {
     let files = readers_files();
     for line in read("commands.txt").lines() {
         let without_input = line.split(" < ").next().unwrap();
-        let plain = without_input.replace("$release", "4.4.0");
+        // Parsing the name of a published release would fetch its jars.
+        let plain = without_input.replace("jars:4.4.0", "jars:missing");
+        let plain = plain.replace("$release", "4.4.0");
         let words = shlex::split(&plain.replace("-on-*", "-on-4.4.0")).unwrap();
         if !is_only_parsed(line) {
             let words = shortened(words);
