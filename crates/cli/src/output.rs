@@ -19,6 +19,20 @@ pub(crate) fn reject(
     Ok(Exit::BadInput)
 }
 
+/// Prints the error of a step that must not cost the user the results, such as writing a file. The verdict that follows includes it.
+pub(crate) fn print_if_error<T>(
+    result: Result<T, impl Into<CommandError>>,
+    console: &mut Console,
+) -> std::io::Result<Option<T>> {
+    match result.map_err(Into::into) {
+        Ok(value) => Ok(Some(value)),
+        Err(CommandError::Diagnosis(error)) => {
+            console.print_error(error.to_summary()).map(|()| None)
+        }
+        Err(CommandError::Output(error)) => Err(error),
+    }
+}
+
 /// The number of the line that has the byte at `offset`.
 pub(crate) fn line_at(text: &str, offset: usize) -> usize {
     scenario::LineColumn::from_offset(text, offset).line

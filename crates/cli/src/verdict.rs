@@ -258,7 +258,10 @@ impl VerdictArgs {
             ))
         });
         let summary = verdict.summary.clone().with_all(note);
-        let errors = console.errors.clone();
+        let mut errors = console.errors.clone();
+        // What is printed cannot be taken back, so it must know whether the files could be written.
+        let saved = self.save(&Forms::of(verdict, summary.clone(), &errors));
+        errors.extend(saved.as_ref().err().map(Diagnosis::to_summary));
         let forms = Forms::of(verdict, summary.clone(), &errors);
         if self.is_json() {
             files::json::print(console, &forms.document(document(), unused_accept))?;
@@ -269,13 +272,18 @@ impl VerdictArgs {
         } else {
             console.print(&summary, self.detail())?;
         }
+        saved?;
+        Ok(forms.exit())
+    }
+
+    fn save(&self, forms: &Forms<'_>) -> Result<(), Diagnosis> {
         if let Some(Some(path)) = &self.junit {
             file::JUNIT.save(path, &forms.junit())?;
         }
         if let Some(Some(path)) = &self.markdown {
             file::MARKDOWN.save(path, &forms.markdown())?;
         }
-        Ok(forms.exit())
+        Ok(())
     }
 }
 

@@ -28,7 +28,7 @@ use super::run::render::{print_search_warnings, print_warnings};
 use super::{observe, outcomes};
 use crate::accept::AcceptArgs;
 use crate::jobs_args::JobsArgs;
-use crate::output::{check_output_file, line_at, reject};
+use crate::output::{check_output_file, line_at, print_if_error, reject};
 use crate::release_args::{OverrideArgs, release_parser};
 use crate::verdict::{CommandOutcome, VerdictArgs};
 
@@ -225,16 +225,13 @@ fn output_results(
     let failing_text = reproducer.failing_text(&summary.results)?;
     let written = args.write.as_deref().zip(failing_text);
     let write_result = written.map(|(file, text)| reproducer.write(file, &text));
-    let written = write_result
-        .as_ref()
-        .and_then(|result| result.as_deref().ok());
+    let written = print_if_error(write_result.transpose(), console)?.flatten();
+    let written = written.as_deref();
     let answer = render::answer(search, summary, args.bounds(), reproducer, written);
     let verdict = CommandOutcome::new("exhaust", &summary.results.batch, &answer)
         .accepting(&args.accept.accept);
     let document = || document::document(reproducer.source, search, summary, args.bounds());
-    let exit = args.output.give(console, &verdict, document)?;
-    write_result.transpose()?;
-    Ok(exit)
+    args.output.give(console, &verdict, document)
 }
 
 /// Whether the `reverted` search, which lacks one change, can have other paths than the finished one.

@@ -23,6 +23,7 @@ use terminal::{CommandError, Console, Detail, Exit};
 pub use self::args::{CopiesArgs, RehearseArgs};
 use self::prepared::{Judged, Prepared};
 use super::outcomes;
+use crate::output::print_if_error;
 use crate::verdict::{self, VerdictArgs};
 
 /// Runs the command.
@@ -61,7 +62,6 @@ fn report(
         &mut summary,
         &rehearse::ClientSettings::of(verdicts[0].plan),
     );
-    // Write errors are returned only after the results have been printed.
     let mut write = || export::write(prepared, runs, &summary, console);
     // These files need further runs. After an interruption, they are those of the partial result.
     let write_result = if verdicts[0].has(|kind| *kind == ProblemKind::Interrupted) {
@@ -72,6 +72,7 @@ fn report(
     let Some(write_result) = write_result else {
         return report_interruption("rehearse", &args.output, console);
     };
+    print_if_error(write_result, console)?;
     // These sections read every log again, so they are built only on request.
     if args.output.detail() == Detail::Verbose {
         summary.extend(verbose::sections(&cluster.sources, &runs.first));
@@ -89,11 +90,8 @@ fn report(
         cases,
         ..verdict::CommandOutcome::new("rehearse", &batch, &summary)
     };
-    let exit = args
-        .output
-        .give(console, &answer, || document::document(prepared, judged))?;
-    write_result?;
-    Ok(exit)
+    args.output
+        .give(console, &answer, || document::document(prepared, judged))
 }
 
 /// Reports an interruption that has left not even a partial result.

@@ -47,7 +47,7 @@ pub(crate) use self::execution::{
 use self::report::{RunReport, batch_of};
 use super::outcomes;
 use crate::builds::Builds;
-use crate::output::overwrite;
+use crate::output::{overwrite, print_if_error};
 
 /// Runs the command.
 pub fn run(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> {
@@ -97,8 +97,7 @@ pub(crate) fn run_sources(
     if args.bless {
         bless(&mut reports, console)?;
     }
-    // Write errors are returned only after the results have been printed.
-    let keep_result = save_kept(&reports, args.keep.as_deref(), console);
+    print_if_error(save_kept(&reports, args.keep.as_deref(), console), console)?;
     let mut batch = batch_of(&reports);
     batch.is_incomplete |= is_interrupted;
     let doubts = outcomes::doubts_of(&unused_rules, &options);
@@ -122,10 +121,8 @@ pub(crate) fn run_sources(
         Summary::section("")
     };
     let save_result = save_html(args, &options, (&answer, &summary), console);
-    let exit = render::print(args, &answer, &summary, console)?;
-    keep_result?;
-    save_result?;
-    Ok(exit)
+    print_if_error(save_result, console)?;
+    render::print(args, &answer, &summary, console)
 }
 
 /// Tells each verdict which bugs and rule sets of its lines have changed no run. Returns the ids of all rules and `injected` bugs that have

@@ -26,7 +26,7 @@ use super::run::html::HtmlOptions;
 use super::run::render::{print_search_warnings, print_warnings};
 use super::run::report::reproducer;
 use crate::builds::Builds;
-use crate::output::reject;
+use crate::output::{print_if_error, reject};
 use crate::verdict::CommandOutcome;
 
 /// Runs the command.
@@ -77,10 +77,10 @@ fn output_results(
         .extend(outcomes::doubts_of(&results.unused_rules, sweep.options()));
     (results.batch.doubts).extend(outcomes::doubts_about(&results.effects));
     outcomes::warn_unused_rules(console, &results.unused_rules, "every run is")?;
-    // Write errors are returned only after the results have been printed.
-    let write_result = args.write.as_ref().map_or(Ok(()), |dir| {
-        write_failing_scenarios(dir, source, sweep, &results.groups, console)
-    });
+    if let Some(dir) = &args.write {
+        let written = write_failing_scenarios(dir, source, sweep, &results.groups, console);
+        print_if_error(written, console)?;
+    }
     if args.write.is_some() && results.batch.failed_count() > 0 {
         builds.print_rerun_hint(console)?;
     }
@@ -95,6 +95,7 @@ fn output_results(
             .save(file, &reports(args, &results)?)
             .map(|access| access.warn(file, console))
     });
+    print_if_error(save_result, console)?;
     let verdict =
         CommandOutcome::new("sweep", &results.batch, &summary).accepting(&args.accept.accept);
     let document = || render::document(&results, builds.caveats().as_ref());
@@ -104,7 +105,6 @@ fn output_results(
     {
         console.print_blocks(&[note])?;
     }
-    write_result.and(save_result)?;
     Ok(exit)
 }
 

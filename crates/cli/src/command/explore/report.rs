@@ -14,7 +14,8 @@ use super::{as_scenario, coverage, document, jars, upgrade};
 use crate::command::run;
 use crate::command::run::document::Trace;
 use crate::command::run::html::HtmlOptions;
-use crate::output::joined;
+use crate::command::run::report::RunReport;
+use crate::output::{joined, print_if_error};
 use crate::verdict::{CommandOutcome, exit_status};
 
 /// Writes the failures and the report, and prints the result. `earlier` has the verdicts and the failing seeds of earlier `--resume` runs.
@@ -38,11 +39,13 @@ pub(super) fn conclude(
     }
     let summary = &summary;
     args.check_jars()?;
-    // A known bug of a modelled node can end a path before any real node starts. It is printed before that error.
-    if summary.result() != Some(RunResult::KnownBug) {
-        jars::check_jars_ran(args, summary)?;
+    // A known bug of a modelled node can end a path before any real node starts. It is printed with that error.
+    let jars_ran = jars::check_jars_ran(args, summary);
+    if summary.result() == Some(RunResult::KnownBug) {
+        print_if_error(jars_ran, console)?;
+    } else {
+        jars_ran?;
     }
-    // Write errors are returned only after the results have been printed.
     let progress = progress_bar(0, "shrinking the failed paths, {elapsed}");
     let mut failed_paths = if args.runs_upgrade_paths() {
         path_failures::shrink_all(args, campaign, summary, runner)
@@ -63,7 +66,9 @@ pub(super) fn conclude(
     let are_written = |folders: &Vec<FailureFolder>| {
         !args.writes_failures() || folders.iter().all(FailureFolder::has_folder)
     };
-    let ledger_result = ledger.finish(folders.as_ref().is_ok_and(are_written));
+    let folders = print_if_error(folders, console)?;
+    let ledger_result = ledger.finish(folders.as_ref().is_some_and(are_written));
+    print_if_error(ledger_result, console)?;
     let mut batch = args.batch(summary, stop_reason);
     batch.merge(earlier.0.without_examples());
     let findings = Findings {
@@ -77,25 +82,30 @@ pub(super) fn conclude(
         folders: folders.as_deref().unwrap_or_default(),
         paths: &failed_paths,
     };
-    let (answer, exit) = print(&findings, console)?;
-    let folders = folders?;
-    ledger_result?;
-    jars::check_jars_ran(args, summary)?;
-    if let Some(path) = args.campaign_report() {
-        let runs = if args.runs_upgrade_paths() {
-            upgrade::runs_to_show(args, campaign, summary, &failed_paths)?
-        } else {
-            failures::runs_to_show(args, campaign, summary, folders, runner)?
-        };
-        if runs.is_empty() {
-            console.notify("no seed ran, so --report writes no page")?;
-        } else {
+    let (answer, traced_run) = answer_and_trace(&findings, console)?;
+    let results = args.output.is_json().then(|| json_results(&findings));
+    if let Some((path, folders)) = args.campaign_report().zip(folders) {
+        let save = || -> Result<(), CommandError> {
+            let runs = if args.runs_upgrade_paths() {
+                upgrade::runs_to_show(args, campaign, summary, &failed_paths)?
+            } else {
+                failures::runs_to_show(args, campaign, summary, folders, runner)?
+            };
+            if runs.is_empty() {
+                return Ok(console.notify("no seed ran, so --report writes no page")?);
+            }
             let mut html_options = HtmlOptions::answering(&answer);
             html_options.command_line = Some(&console.typed);
             html_options.save(path, &runs)?;
-        }
+            Ok(())
+        };
+        print_if_error(save(), console)?;
     }
-    Ok(exit)
+    let verdict = CommandOutcome::new("explore", &batch, &answer).accepting(&args.accept);
+    args.output.give(console, &verdict, || Document {
+        results: results.unwrap_or_default(),
+        trace: traced_run.as_ref().map(|run| Trace(&run.outcome.journal)),
+    })
 }
 
 /// A trace can be large, so it is written without a copy as a [`Value`].
@@ -107,11 +117,11 @@ struct Document<'a> {
     trace: Option<Trace<'a>>,
 }
 
-/// Prints the result as text or JSON, writes the files of a single seed, and returns the summary and the status.
-fn print(
+/// Writes the files of a single seed, and prints its trace if that is text. Returns the summary, and the run if it is traced.
+fn answer_and_trace(
     findings: &Findings<'_>,
     console: &mut Console,
-) -> Result<(viewer::summary::Summary, Exit), CommandError> {
+) -> Result<(viewer::summary::Summary, Option<RunReport>), CommandError> {
     let Findings {
         args,
         campaign,
@@ -136,18 +146,12 @@ fn print(
             )
         })
         .transpose()?;
-    let traced_run = report.as_ref().filter(|_| args.trace.is_on());
+    let traced_run = report.filter(|_| args.trace.is_on());
     super::rule_sets::warn(args, summary, console)?;
-    if let Some(report) = traced_run.filter(|_| is_text) {
+    if let Some(report) = traced_run.as_ref().filter(|_| is_text) {
         run::render::print_trace(console, report)?;
     }
-    let verdict = CommandOutcome::new("explore", findings.batch, &answer).accepting(&args.accept);
-    let trace = traced_run.map(|report| Trace(&report.outcome.journal));
-    let exit = args.output.give(console, &verdict, || Document {
-        results: json_results(findings),
-        trace,
-    })?;
-    Ok((answer, exit))
+    Ok((answer, traced_run))
 }
 
 fn json_results(findings: &Findings<'_>) -> Value {

@@ -23,7 +23,7 @@ use crate::command::observe::{self, Group};
 use crate::command::run::html::HtmlOptions;
 use crate::command::run::measurements::seconds;
 use crate::command::run::report::RunReport;
-use crate::output::nonzero;
+use crate::output::{nonzero, print_if_error};
 use crate::problems::acceptance_steps;
 use crate::vary::VaryArgs;
 use crate::verdict::junit::Case;
@@ -334,17 +334,16 @@ impl Table<'_> {
             };
             html.save(file, &runs).map(|access| (file, access))
         });
+        if let Some((file, access)) = print_if_error(saved.transpose(), console)?.flatten() {
+            access.warn(file, console);
+        }
         let verdict = CommandOutcome {
             cases: self.cases(),
             ..CommandOutcome::new(self.command, &batch, &summary).accepting(accept)
         };
-        let exit = output.give(console, &verdict, || {
+        output.give(console, &verdict, || {
             let cells: Value = self.cells.iter().map(Cell::document).collect();
             json!({ "file": self.file, "combinations": cells })
-        })?;
-        if let Some((file, access)) = saved.transpose()? {
-            access.warn(file, console);
-        }
-        Ok(exit)
+        })
     }
 }

@@ -1,5 +1,7 @@
 //! The route does not matter: every way to ask gives the same verdict, and every form tells it, errors included.
 
+use std::process::Command;
+
 use determinism::Rng;
 use itertools::Itertools as _;
 use kraftsim::Release;
@@ -8,7 +10,7 @@ use serde_json::Value;
 
 use crate::common::unwrapped;
 use crate::tier::by_tier;
-use crate::workdir::{PROPERTIES, Workdir, assert_contains};
+use crate::workdir::{PROGRAM, PROPERTIES, Workdir, assert_contains};
 
 const START: &str = "controllers 1\nformat all\nstart all\nrun until stable\n";
 const FILES: &str = "--junit=r.xml --markdown=r.md";
@@ -133,6 +135,34 @@ fn a_syntax_error_has_its_position_in_every_form() {
                 );
             }
         }
+    }
+}
+
+#[test]
+fn a_file_that_cannot_be_written_at_the_end_is_in_the_printed_verdict() {
+    let dir = Workdir::with_scenario(&format!("version 5\nparameter time 1s\n{START}run $time\n"));
+    dir.write("1.properties", PROPERTIES);
+    for line in [
+        "run a.scenario --junit=r.xml",
+        "run a.scenario --markdown=r.md",
+        "run a.scenario --report r.html",
+        "run a.scenario --keep kept",
+        "run a.scenario --vary time=1s,2s --report r.html",
+        "sweep a.scenario --only crashes --from-line 7 --report r.html",
+        "explore --profile tiny --seeds 1..3 --accept all --no-failures --report r.html",
+        "rehearse --new-cluster -c 1.properties --on 4.4.0 --seeds 1 --report r.html",
+    ] {
+        // The early checks only create a file, which this limit allows.
+        let script = format!("trap '' XFSZ; ulimit -f 0; exec \"$0\" {line} --json");
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &script, PROGRAM]).current_dir(dir.path());
+        let output = shell.output().unwrap();
+        assert_eq!(output.status.code(), Some(2), "{line}: {output:?}");
+        let document: Value = serde_json::from_slice(&output.stdout).expect(line);
+        assert_eq!(document["passed"], false, "{line}");
+        assert!(document["result"].is_null(), "{line}");
+        assert_contains(&document["errors"].to_string(), "too large");
+        assert_ne!(document["results"]["passed"], 0, "{line}");
     }
 }
 

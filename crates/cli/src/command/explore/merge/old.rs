@@ -14,6 +14,7 @@ use terminal::{CommandError, Console, Exit};
 use self::stored::split_into_campaigns;
 use super::args::MergeArgs;
 use crate::command::run::html::HtmlOptions;
+use crate::output::print_if_error;
 use crate::verdict::CommandOutcome;
 
 pub(super) fn report(
@@ -23,7 +24,6 @@ pub(super) fn report(
 ) -> Result<Exit, CommandError> {
     let mut campaigns = split_into_campaigns(files, &args.accept);
     let mut ledger = Ledger::open(args.ledger_files(), BTreeSet::new())?;
-    // Write errors are returned only after the results have been printed.
     let mut written = Ok(());
     if !args.no_failures {
         written = campaigns
@@ -37,17 +37,16 @@ pub(super) fn report(
     }
     let answer = answer::of(first, &batch)
         .with_all(others.iter().map(|other| answer::of(other, &other.batch())));
-    let verdict = CommandOutcome::new("merge", &batch, &answer).accepting(&args.accept);
-    let exit = args
-        .output
-        .give(console, &verdict, || document::of(first, others))?;
-    written?;
-    for stored in &campaigns {
-        ledger.record_merged(&stored.merged.file.summary);
+    if print_if_error(written, console)?.is_some() {
+        for stored in &campaigns {
+            ledger.record_merged(&stored.merged.file.summary);
+        }
+        print_if_error(ledger.finish(true), console)?;
     }
-    ledger.finish(true)?;
     if let Some(path) = &args.report {
-        HtmlOptions::answering(&answer).save(path, &[])?;
+        print_if_error(HtmlOptions::answering(&answer).save(path, &[]), console)?;
     }
-    Ok(exit)
+    let verdict = CommandOutcome::new("merge", &batch, &answer).accepting(&args.accept);
+    args.output
+        .give(console, &verdict, || document::of(first, others))
 }
