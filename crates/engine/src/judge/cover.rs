@@ -35,6 +35,18 @@ pub(super) fn update(entries: &mut [JudgedViolation], expected: &ExpectedFailure
     }
 }
 
+/// Whether the line names a bug, and all that it can cover has turned out to have other causes.
+pub(super) fn misses_its_bug(line: &ExpectedViolation, entries: &[JudgedViolation]) -> bool {
+    let mut seen = (entries.iter())
+        .filter(|entry| line.may_cover(&entry.violation))
+        .peekable();
+    let lacks = |entry: &JudgedViolation, bug| {
+        (entry.causes.as_ref()).is_some_and(|causes| !causes.contains(&bug))
+    };
+    line.bug
+        .is_some_and(|bug| seen.peek().is_some() && seen.all(|entry| lacks(entry, bug)))
+}
+
 /// A repeat often shows the damage of the earlier causes too. If it has others as well, it is about those.
 fn keep_only_added_causes(entries: &mut [JudgedViolation], order: &[usize]) {
     let mut named = BTreeSet::new();

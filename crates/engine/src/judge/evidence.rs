@@ -8,7 +8,6 @@ use node::ExitReason;
 use records::NodeId;
 use scenario::{Problem, Span};
 
-use super::judged_violation::JudgedViolation;
 use crate::run::Effect;
 
 /// The source of a violation. The [`Exits`](super::Exits) policy selects the sources that fail a run.
@@ -65,18 +64,6 @@ pub(crate) struct ExpectedViolation {
 }
 
 impl ExpectedViolation {
-    /// Whether the line names a bug, and all that it can cover has turned out to have other causes.
-    pub(super) fn misses_its_bug(&self, entries: &[JudgedViolation]) -> bool {
-        let mut seen = (entries.iter())
-            .filter(|entry| self.may_cover(&entry.violation))
-            .peekable();
-        let lacks = |entry: &JudgedViolation, bug| {
-            (entry.causes.as_ref()).is_some_and(|causes| !causes.contains(&bug))
-        };
-        self.bug
-            .is_some_and(|bug| seen.peek().is_some() && seen.all(|entry| lacks(entry, bug)))
-    }
-
     /// Whether `violation` is of the line's invariant, and not an exit after the line.
     pub(super) fn may_cover(&self, violation: &Violation) -> bool {
         self.invariants.contains(&violation.id)

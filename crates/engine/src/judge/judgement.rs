@@ -395,7 +395,8 @@ impl Judgement {
                 requirement: None,
                 unmet_clauses: None,
             };
-            if line.misses_its_bug(&self.violations) && !self.failed_lines.contains(&failed) {
+            if cover::misses_its_bug(line, &self.violations) && !self.failed_lines.contains(&failed)
+            {
                 self.failed_lines.push(failed);
             }
         }

@@ -1,10 +1,12 @@
 //! Saves the failures and prints the result of a campaign (one randomized simulation per seed), run locally or merged from shards.
 
+use std::path::Path;
+
 use campaign::{Campaign, Ledger, Runner, Seeds, StopReason, Summary};
 use engine::judge::{Batch, RunResult};
 use serde::Serialize;
 use serde_json::{Value, json};
-use terminal::{CommandError, Console, Exit, progress_bar};
+use terminal::{CommandError, Console, Diagnosis, Exit, progress_bar};
 
 use super::answer::Findings;
 use super::arguments::ExploreArgs;
@@ -85,27 +87,34 @@ pub(super) fn conclude(
     let (answer, traced_run) = answer_and_trace(&findings, console)?;
     let results = args.output.is_json().then(|| json_results(&findings));
     if let Some((path, folders)) = args.campaign_report().zip(folders) {
-        let save = || -> Result<(), CommandError> {
-            let runs = if args.runs_upgrade_paths() {
-                upgrade::runs_to_show(args, campaign, summary, &failed_paths)?
-            } else {
-                failures::runs_to_show(args, campaign, summary, folders, runner)?
-            };
-            if runs.is_empty() {
-                return Ok(console.notify("no seed ran, so --report writes no page")?);
-            }
-            let mut html_options = HtmlOptions::answering(&answer);
-            html_options.command_line = Some(&console.typed);
-            html_options.save(path, &runs)?;
-            Ok(())
+        let runs = if args.runs_upgrade_paths() {
+            upgrade::runs_to_show(args, campaign, summary, &failed_paths)
+        } else {
+            failures::runs_to_show(args, campaign, summary, folders, runner)
         };
-        print_if_error(save(), console)?;
+        print_if_error(save_page(path, &answer, runs, console), console)?;
     }
     let verdict = CommandOutcome::new("explore", &batch, &answer).accepting(&args.accept);
     args.output.give(console, &verdict, || Document {
         results: results.unwrap_or_default(),
         trace: traced_run.as_ref().map(|run| Trace(&run.outcome.journal)),
     })
+}
+
+fn save_page(
+    path: &Path,
+    answer: &viewer::summary::Summary,
+    runs: Result<Vec<RunReport>, Diagnosis>,
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    let runs = runs?;
+    if runs.is_empty() {
+        return Ok(console.notify("no seed ran, so --report writes no page")?);
+    }
+    let mut html_options = HtmlOptions::answering(answer);
+    html_options.command_line = Some(&console.typed);
+    html_options.save(path, &runs)?;
+    Ok(())
 }
 
 /// A trace can be large, so it is written without a copy as a [`Value`].
