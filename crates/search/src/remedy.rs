@@ -108,6 +108,10 @@ impl ScenarioInputs<'_> {
                 // An earlier cause has the same symptom.
                 (_, true) if is_repeat => RemedyEffect::Unknown,
                 (true, false) if after.is_subset(&known) => RemedyEffect::Helps,
+                // The setting that forces the snapshots is no part of the workaround, and can be what fails.
+                (true, false) if matches!(remedy, Remedy::SnapshotAfter(_)) => {
+                    RemedyEffect::Unknown
+                }
                 _ => RemedyEffect::Fails,
             },
         )
