@@ -7,6 +7,7 @@ use scenario::action::{
     ClientAction, DiskAction, Format, NetworkAction, Nodes, ProcessAction, ReformatPolicy,
 };
 use scenario::condition::Fact;
+use scenario::variants::has_size_zero;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::{Roll, Timing};
 use scenario::{Action, Command, ExpectedOutcome};
@@ -243,7 +244,14 @@ impl PlanRunner<'_> {
             ) => self.is_network_cut = true,
             _ => {}
         }
-        self.perform_now(action.clone()).map(drop)
+        self.cluster.run_for(Time::ZERO);
+        let result = self.cluster.run.perform_with_effect(action);
+        let idle = result.map_err(|problem| problem.message)?;
+        self.record_action(action.clone());
+        // A path has no `try` for a fault, so the control of a table needs none.
+        let is_control = action.ends_fault() || has_size_zero(&Command::Action(action.clone()));
+        idle.filter(|_| !is_control)
+            .map_or(Ok(()), |why| Err(why.message))
     }
 
     /// Performs and records an action that can be impossible, and returns its output.
@@ -251,9 +259,14 @@ impl PlanRunner<'_> {
         self.cluster.run_for(Time::ZERO);
         let result = self.cluster.run.perform(&action, &(0..0));
         result.map_err(|problem| problem.message)?;
+        Ok(self.record_action(action))
+    }
+
+    /// Adds an action that has been performed to the script, and returns its output.
+    fn record_action(&mut self, action: Action) -> Vec<String> {
         let timed = Timing::At(self.run().now(), Box::new(Command::Action(action)));
         self.cluster.director.record(timed.into());
-        Ok(self.cluster.run.take_output())
+        self.cluster.run.take_output()
     }
 
     fn send_expecting(&mut self, request: &ClientAction, outcome: ExpectedOutcome) -> Executed {

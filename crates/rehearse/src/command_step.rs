@@ -112,7 +112,10 @@ impl Step {
                 )]
             )
         };
-        is_wait(self) || is_fault(self) && (is_wait(next) || is_fault(next))
+        // A fault that the next step ends lasts until the cluster is quiet. It would otherwise take no time, and test nothing.
+        let mut actions = next.commands().iter().filter_map(Command::action);
+        let adds_fault = is_fault(next) && !actions.any(Action::ends_fault);
+        is_wait(self) || is_fault(self) && (is_wait(next) || adds_fault)
     }
 
     /// Whether the step fails if Kafka refuses its request.

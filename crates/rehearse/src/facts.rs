@@ -17,7 +17,7 @@ use records::metadata::{PartitionRecord, RegisterBrokerRecord};
 use records::{NodeId, ReplicaKey};
 use releases::Rules;
 use scenario::action::{RELEASE_VERSION, UpgradeType};
-use world::{Machine, World};
+use world::{Direction, LinkState, Machine, World};
 
 use crate::plan::Step;
 
@@ -26,6 +26,21 @@ pub(crate) fn has_running_leader(world: &World, node: NodeView<'_>) -> bool {
     let leader = node.leader_and_epoch().leader;
     let leader = leader.and_then(|id| world.machine(id)?.process());
     leader.is_some_and(|leader| leader.role() == Role::Leader)
+}
+
+/// Whether a node is paused, or cut off from its leader. Its quorum state can name that leader all the same.
+pub(crate) fn is_kept_from_leader(world: &World, node: NodeView<'_>) -> bool {
+    let is_cut = |to| {
+        let link = Direction {
+            from: node.id(),
+            to,
+        };
+        [link, link.reversed()]
+            .map(|link| world.network().state(link))
+            .contains(&LinkState::Cut)
+    };
+    world.machine(node.id()).is_some_and(Machine::is_paused)
+        || node.leader_and_epoch().leader.is_some_and(is_cut)
 }
 
 pub(crate) fn processes(world: &World) -> impl Iterator<Item = NodeView<'_>> {

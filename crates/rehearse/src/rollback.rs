@@ -36,11 +36,13 @@ fn running(run: &Run) -> impl Iterator<Item = &Machine> {
 
 /// Tries a rollback to each earlier release, the newest first, by restarting all nodes of a copy of the cluster on it. The nodes
 /// return to the configurations that they had on it, unless only the present ones work. Nothing is tried without an active controller.
+/// A fault would be in the way of the restart, so under one, only the rollbacks that a feature level rules out are returned.
 pub(super) fn rollbacks<'a>(
     run: &Run,
     clone_cluster: impl Fn() -> PlanRunner<'a>,
     past_releases: &PastReleases,
     auditor: &Auditor<'_>,
+    is_under_fault: bool,
 ) -> Vec<Rollback> {
     let Some(facts) = run.active().and_then(|_| QuorumFacts::of(run)) else {
         return Vec::new();
@@ -59,19 +61,20 @@ pub(super) fn rollbacks<'a>(
         let has_changed = !changed.is_empty();
         let (obstacle, restores_configs) = match facts.unsupported_by(&run.spec().rules(release)) {
             Some(level) => (Some(level), false),
+            None if is_under_fault => return None,
             None => match obstacle(changed) {
                 None => (None, has_changed),
                 Some(_) if has_changed && obstacle(Configs::new()).is_none() => (None, false),
                 why => (why, false),
             },
         };
-        Rollback {
+        Some(Rollback {
             release,
             obstacle,
             restores_configs,
-        }
+        })
     };
-    earlier.map(rollback).collect()
+    earlier.filter_map(rollback).collect()
 }
 
 /// Why a restart of all nodes on `release` fails, or `None` if it succeeds and loses nothing.

@@ -16,7 +16,9 @@ use world::{DownReason, Machine, SimDisk, World};
 use super::diagnose::{
     Finding, findings, resignation_finding, short_fetch_timeout, timeouts_without_leader,
 };
-use super::facts::{QuorumFacts, has_running_leader, level_name, replaced_voters};
+use super::facts::{
+    QuorumFacts, has_running_leader, is_kept_from_leader, level_name, replaced_voters,
+};
 use super::inventory::{Audit, Auditor, Inventory, losses};
 use super::loss::LogsByNode;
 use super::messages::{Placement, Replication};
@@ -77,10 +79,8 @@ pub(crate) fn run_phases(
         if let Some(initial_state) = &initial_state {
             past_releases.record(runner.run());
             let copy = || copy_after(phase, &runner, initial_state, operator);
-            // The fault would be in the way of a rollback, and not the steps so far.
-            if !outcome.audit.is_under_fault {
-                outcome.rollbacks = rollbacks(runner.run(), copy, &past_releases, &auditor);
-            }
+            let (run, is_under_fault) = (runner.run(), outcome.audit.is_under_fault);
+            outcome.rollbacks = rollbacks(run, copy, &past_releases, &auditor, is_under_fault);
             outcome.tools = tools::outputs(copy());
         }
         outcome
@@ -356,7 +356,7 @@ fn node_outcome(world: &World, machine: &Machine) -> (NodeId, NodeOutcome) {
         exception: machine.exit_exception(),
         leader: machine
             .process()
-            .filter(|node| has_running_leader(world, *node))
+            .filter(|node| has_running_leader(world, *node) && !is_kept_from_leader(world, *node))
             .and_then(|node| node.leader_and_epoch().leader),
         hangs: down(DownReason::hangs),
         warnings: warnings.to_vec(),

@@ -32,11 +32,11 @@ pub fn mark_controls(texts: &mut [&mut String]) -> Vec<Option<usize>> {
     let mut witnesses = vec![None; texts.len()];
     for (index, lines) in variants.iter().enumerate() {
         let mut positions = BTreeSet::new();
-        for at in (0..lines.len()).filter(|at| has_size_zero(lines[*at])) {
+        for at in (0..lines.len()).filter(|at| has_size_zero(&lines[*at].command.value)) {
             let has_size = |other: &usize| {
                 variants[*other]
                     .get(at)
-                    .is_some_and(|line| !has_size_zero(line))
+                    .is_some_and(|line| !has_size_zero(&line.command.value))
             };
             let nearest_first = (index..variants.len()).chain((0..index).rev());
             if let Some(other) = nearest_first.into_iter().find(has_size) {
@@ -60,7 +60,8 @@ fn idle_lines<'a>(lines: &[&'a Statement], at: usize) -> impl Iterator<Item = &'
         .take_while(move |line| is_wait && !line.command.value.is_wait())
         .filter(|line| line.command.value.action().is_some_and(needs_time));
     let ends = lines[at..].iter().filter(|line| {
-        has_size_zero(line) || line.command.value.action().is_some_and(Action::ends_fault)
+        has_size_zero(&line.command.value)
+            || line.command.value.action().is_some_and(Action::ends_fault)
     });
     faults.chain(ends).copied().filter(|line| {
         line.command.value.allows_try() && line.expected_outcome() == ExpectedOutcome::Effect
@@ -75,9 +76,9 @@ fn needs_time(action: &Action) -> bool {
     )
 }
 
-fn has_size_zero(line: &Statement) -> bool {
+/// Whether a fault or a wait has size zero, as in the control of a table.
+pub fn has_size_zero(command: &Command) -> bool {
     use ClockChange::{Back, Forward, Gains, Loses};
-    let command = &line.command.value;
     match command.deferred().unwrap_or(command) {
         Command::Timing(Timing::RunFor(time) | Timing::RunWhile(_, time, _))
         | Command::Action(

@@ -2,11 +2,11 @@
 
 use records::NodeId;
 use scenario::action::{Declaration, Nodes};
-use scenario::{Problem, Span};
+use scenario::{Action, Problem, Span};
 use world::{DiskFault, DiskState, SimDisk};
 
 use super::Run;
-use super::effects::{Expectation, is_bit_flip};
+use super::effects::{Effect, Expectation, is_bit_flip};
 use crate::observer::ResponseCode;
 
 /// The errors that a request can get because a node has not yet registered, reported its levels, or been unfenced.
@@ -17,6 +17,17 @@ const EARLY_REQUEST_ERRORS: [&str; 3] = [
 ];
 
 impl Run {
+    /// Like [`Self::perform`], for a run that does not track effects. Returns why the action has changed nothing, if that shows at once.
+    #[doc(hidden)]
+    pub fn perform_with_effect(&mut self, action: &Action) -> Result<Option<Problem>, Problem> {
+        let untracked = self.effects.clone();
+        self.effects.is_tracked = true;
+        let result = self.perform(action, &(0..0));
+        let mut effects = std::mem::replace(&mut self.effects, untracked).take();
+        effects.retain(|(effect, _)| *effect == Effect::None);
+        result.map(|()| effects.into_iter().next().map(|(_, why)| why))
+    }
+
     /// Whether the command selects this node individually. For a selector such as `all`, an effect on any of its nodes is enough.
     pub(super) fn selects_individually(&self, nodes: &Nodes, id: NodeId) -> bool {
         let mut single = nodes.0.iter().filter(|selector| !selector.value.is_group());

@@ -325,7 +325,7 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
             )
         }
         Kind::Outage(_) if voter_count() > Some(2) => {
-            "start the voters that are down before this step; one whose files are not given counts as down"
+            "take down fewer voters at once, and start any that are down before this step; one whose files are not given counts as down"
         }
         Kind::Outage(_) => "run at least three voters, or plan for the outage",
         Kind::QuorumOutage(_) => {

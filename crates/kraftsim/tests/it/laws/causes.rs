@@ -125,6 +125,28 @@ fn a_refused_request_is_not_blamed_on_a_node_that_is_down() {
 }
 
 #[test]
+fn a_backup_is_advised_before_the_step_that_bars_a_rollback_also_under_a_fault() {
+    let (dir, cluster) = super::new_cluster::new_cluster(&[1, 2, 3], &[]);
+    let cluster = cluster.replace("4.4.0", "4.3.1");
+    let steps = "roll to 4.4.0\nisolate follower\nadmin upgrade-feature metadata.version 4.4\nrun 1s\nheal\n";
+    dir.write("a.path", format!("version 2\n{cluster}{steps}"));
+    dir.expect(
+        "rehearse --path a.path --seeds 1",
+        0,
+        &["directories before step 4"],
+    );
+}
+
+#[test]
+fn a_workaround_is_not_blamed_for_what_its_trial_has_added() {
+    let text = "version 6;controllers 1 2 3;format all;start all;run until stable;admin set-credential alice SCRAM-SHA-256;\
+        stop 2;disk 2 full;start 2;run 10s;disk 2 works;run until stable;admin set-credential bob SCRAM-SHA-256;\
+        admin delete-credential bob SCRAM-SHA-256;run 1s;restart 3;run until stable;";
+    let dir = Workdir::with_scenario(&text.replace(';', "\n"));
+    dir.expect("run a.scenario", 1, &["After deleting a SCRAM user"]);
+}
+
+#[test]
 fn a_trial_of_one_minute_claims_no_more() {
     for seed in 0..by_tier(1, 4, 20) {
         // An idle leader appends a record every 500 ms, so each of these offsets is reached, but only after more than a minute.

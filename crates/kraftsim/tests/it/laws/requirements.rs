@@ -86,6 +86,41 @@ fn partitions_are_required_at_every_moment() {
 }
 
 #[test]
+fn a_fault_that_the_next_step_ends_takes_time() {
+    for case in 0..by_tier(1, 6, 12) {
+        let way = ["isolate EACH; heal", "pause NODES; resume NODES"][case % 2];
+        let steps = fault(&mut Rng::from_seed(case as u64), way, VOTERS, 2);
+        check(case, &[], &steps, Requirement::Quorum, false);
+    }
+}
+
+#[test]
+fn a_node_that_stays_paused_or_cut_off_counts_as_down() {
+    for case in 0..by_tier(2, 8, 16) {
+        let way = [
+            "isolate NODES",
+            "pause NODES",
+            "isolate NODES; run TIME",
+            "pause NODES; run TIME",
+        ][case % 4];
+        let steps = fault(&mut Rng::from_seed(case as u64), way, VOTERS, 1);
+        check(case, &[], &steps, Requirement::Healthy, false);
+    }
+}
+
+#[test]
+fn a_fault_that_changes_nothing_fails_unless_it_is_a_control() {
+    for (steps, is_met) in [
+        ("isolate all; run 1s; heal", false),
+        ("cut 1 2; cut 1 2; run 100ms; heal", false),
+        ("loss 0% 1 2; run 100ms; heal", true),
+    ] {
+        let steps = steps.split("; ").map(str::to_owned).collect_vec();
+        check(0, &[], &steps, Requirement::Healthy, is_met);
+    }
+}
+
+#[test]
 fn a_failover_and_a_fault_of_length_zero_do_not_count() {
     use Requirement::{Active, Quorum};
     for (steps, wanted, is_met) in [
