@@ -166,7 +166,7 @@ fn a_line_that_names_a_bug_is_not_met_by_an_accepted_one() {
     let text = repo_file("simulations/museum/PARTIAL-BOOTSTRAP.scenario");
     let text = text.replace("expect violation BOOT-1", "expect violation KAFKA-20839");
     let command = "run a.scenario --accept PARTIAL-BOOTSTRAP";
-    let message = "expected a violation by KAFKA-20839";
+    let message = "Expected a violation by KAFKA-20839";
     Workdir::with_scenario(&text).expect(command, 1, &[message]);
 }
 
