@@ -180,6 +180,7 @@ fn a_power_loss_during_a_sync_loses_only_the_write_of_a_sole_voter() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_power_loss_at_the_sync_of_a_sole_voter_hits_the_same_bug() {
     let lines = "run 40s\nlose-unsynced 1 at sync of *.log\ntry admin create-topic t\nrun 2s\nstart 1\nrun 10s";
     let run = |more| run(&format!("environment ideal\n{ONE_BROKER}\n{more}"), lines);

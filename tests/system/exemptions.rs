@@ -16,6 +16,7 @@ fn checks_of(path: &str) -> Value {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn each_exemption_is_counted_in_a_scenario_that_needs_it() {
     let table = read_repo_file("tests/expected-output/exemptions.tsv");
     for row in table.lines().skip(1) {

@@ -63,6 +63,7 @@ fn each_combination_has_the_result_of_its_printed_command_and_of_the_library() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn equal_neighbours_share_a_row_in_every_form() {
     let folder = folder_with(START);
     let line = "run @a --vary limit=1ms,10s --vary level=3.7-IV4..3.9-IV0 --seeds 2";

@@ -97,6 +97,7 @@ fn every_scenario_has_a_description_a_source_and_a_title() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_known_bug_reproduces_only_on_affected_releases() {
     let scenario = repository::root().join("simulations/museum/KAFKA-20839.scenario");
     for (options, expected_exit) in [

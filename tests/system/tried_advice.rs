@@ -50,6 +50,7 @@ fn diagnose(configs: &[String], options: &str) -> CliOutput {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_remedy_is_printed_only_if_it_helps_in_a_rerun() {
     let fails = "run 5s\nrun until writable within 5s";
     assert_says(
@@ -207,6 +208,7 @@ fn a_level_below_3_7_is_raised_through_a_broker() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn add_controller_gets_its_own_file_and_a_trial_before_the_removal() {
     let folder = Workdir::new();
     let scenario = "version 5\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\nrun until stable\nstop all\nwipe 3\n";

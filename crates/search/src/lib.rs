@@ -16,14 +16,15 @@
 //!
 //! ```
 //! use scenario::parse;
-//! use search::{DEFAULT_EVENT_BUDGET, InputFiles, find_sequentially, shrink_until};
+//! use search::{InputFiles, find_sequentially, shrink_until};
 //!
 //! let scenario = parse(
 //!     "controllers 1 2 3 4\nformat all\nisolate 3\nstart 1 2 4\nrun until committed at-least 10 on 2 within 10s\n\
 //!      crash all\nheal\nwipe 1 2\nformat 1 2\nstart all\nrun 20s\n",
 //! )?;
 //! let filter = engine::ViolationFilter::AnyViolation;
-//! let shrunk = shrink_until(&scenario, filter, &InputFiles::new(), &find_sequentially, DEFAULT_EVENT_BUDGET)?
+//! let event_budget = 20_000;
+//! let shrunk = shrink_until(&scenario, filter, &InputFiles::new(), &find_sequentially, event_budget)?
 //!     .expect("what was committed is lost");
 //! assert!(shrunk.commands < shrunk.commands_before);
 //! # Ok::<(), scenario::Problem>(())

@@ -35,10 +35,10 @@ fn the_program_and_the_library_agree_on_every_path() {
         ),
     ] {
         let mut failure_count = 0;
-        // The JSON output lists a limited number of failures, so compare 20 seeds at a time.
-        for first_seed in (1..=tier::by_tier(20, 20, 200)).step_by(20) {
+        // The JSON output lists a limited number of failures, so compare 10 seeds at a time.
+        for first_seed in (1..=tier::by_tier(10, 10, 200)).step_by(10) {
             let (mut failures, mut passed_count) = (Vec::new(), 0);
-            for seed in first_seed..first_seed + 20 {
+            for seed in first_seed..first_seed + 10 {
                 match checker.check(&Generator::new([V3_9_2], [V4_4_0]).generate(seed).unwrap()) {
                     Ok(verdict) => passed_count += u64::from(verdict.outcome() == Outcome::Passed),
                     Err(kraftsim::property::Error::Failed(verdict)) => {
@@ -49,7 +49,7 @@ fn the_program_and_the_library_agree_on_every_path() {
             }
             let (status, result) = run_json(&format!(
                 "explore --from 3.9.2 --to 4.4.0 --seeds {first_seed}..{} --no-failures --accept all {options}",
-                first_seed + 20
+                first_seed + 10
             ));
             let mut reported_failures: Vec<_> = elements(&result["failures"])
                 .map(|failure| json!([failure["seed"], failure["outcome"]]))

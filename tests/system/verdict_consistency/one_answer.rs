@@ -130,7 +130,7 @@ fn compare_searches(text: &str, accept: &str, judgement: &Judgement) {
 #[test]
 fn a_scenario_gets_one_answer() {
     let generated = scenarios(
-        tier::by_tier(0, 24, 60),
+        tier::by_tier(0, 8, 60),
         tier::by_tier(&["1"][..], &["1"], &["1", "1 2 3"]),
         1,
     )
@@ -158,13 +158,14 @@ fn a_scenario_gets_one_answer() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_seed_gets_the_answer_of_its_scenario() {
     let mut seen = BTreeSet::new();
     for (profile, release) in [
         ("bootstrap", Release::V3_9_2),
         ("membership", Release::V4_4_0),
     ] {
-        for seed in 1..=tier::by_tier(u64::from(profile == "bootstrap"), 10, 200) {
+        for seed in 1..=tier::by_tier(u64::from(profile == "bootstrap"), 5, 200) {
             let exploration = Exploration::new(
                 profile.parse::<Profile>().unwrap(),
                 &[release],

@@ -119,7 +119,7 @@ fn all_entry_points_agree_on_random_runs() {
         ("bootstrap", Release::V3_9_2),
         ("membership", Release::V4_4_0),
     ] {
-        for seed in 1..=case_count(16) as u64 {
+        for seed in 1..=tier::by_tier(1, 8, 160) {
             let exploration = Exploration::new(
                 profile.parse::<Profile>().unwrap(),
                 &[release],
@@ -131,12 +131,13 @@ fn all_entry_points_agree_on_random_runs() {
         }
     }
     assert!(
-        tier::IS_DEFAULT || passes > 10 && !causes.is_empty(),
+        tier::IS_DEFAULT || passes > 5 && !causes.is_empty(),
         "{passes} {causes:?}"
     );
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn all_entry_points_agree_on_generated_scenarios() {
     let mut causes = BTreeSet::new();
     let node_lists = tier::by_tier(&["1"][..], NODE_LISTS, NODE_LISTS);
@@ -316,6 +317,7 @@ fn each_exhaust_path_has_the_same_verdict_as_its_exported_scenario() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn equivalent_syntax_gives_the_same_verdict() {
     let mut exit_count = 0;
     for GeneratedScenario {

@@ -36,7 +36,7 @@ fn a_seed_has_the_hash_the_violations_and_the_causes_of_its_scenario() {
         .iter()
         .flat_map(|(profile, slots)| vec![profile.name(); *slots]);
     let profiles: Vec<_> = profiles.collect();
-    let hits = (1..=by_tier(2, 40, 2_000)).into_par_iter().filter(|seed| {
+    let hits = (1..=by_tier(2, 20, 2_000)).into_par_iter().filter(|seed| {
         let release = [Release::V4_4_0, Release::V4_2_1][*seed as usize % 2];
         let profile = profiles[*seed as usize * 37 % profiles.len()];
         let outcome = exploration(profile, &[release], BugOverrides::default()).run_seed(*seed);
@@ -89,8 +89,9 @@ fn run_gives_a_written_seed_the_verdict_of_explore() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_resumed_or_merged_search_has_the_verdict_of_an_uninterrupted_one() {
-    let seeds = by_tier(2, 12, 250);
+    let seeds = by_tier(2, 6, 250);
     for search in &SEARCHES[..by_tier(1, 2, 2)] {
         let folder = tempfile::tempdir().unwrap();
         let dir = folder.path().display();

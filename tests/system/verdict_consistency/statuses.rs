@@ -99,6 +99,7 @@ fn seeds_are_a_count_and_those_that_did_not_run_make_a_search_incomplete() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_fault_may_meet_nothing_in_some_seeds_but_not_in_all() {
     let start = START.replace("controllers 1", "controllers 1 2 3");
     let folder = Folder::with(&format!("{start}isolate leader\nrun 300ms\nheal\nrun 1s\n"));

@@ -50,6 +50,7 @@ fn a_start_on_a_full_disk_ends_as_on_real_kafka() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_bug_is_named_for_any_node_and_each_error_that_recovery_catches() {
     let clusters = [
         ("controllers 1", "1"),

@@ -23,6 +23,7 @@ fn stop_waits_for_its_own_limit() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_controlled_shutdown_without_a_controller_ends_cleanly_after_five_minutes() {
     let alone = stable("environment ideal\ncontrollers 1\nbrokers 11") + "crash 1\n";
     assert_passes(&format!(

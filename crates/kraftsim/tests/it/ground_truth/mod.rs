@@ -129,6 +129,7 @@ fn random_history(seed: u8, sampler: &mut Sampler) -> History {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_healthy_cluster_is_reported_as_kept_only_if_all_nodes_are_collected() {
     for seed in seeds(6) {
         let mut sampler = Sampler::new(seed);

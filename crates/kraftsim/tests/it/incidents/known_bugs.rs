@@ -87,6 +87,7 @@ fn a_known_bug_fails_unless_it_is_accepted_by_name() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_library_accepts_a_known_bug_by_name() {
     let dir = cluster_after(KILLED_REPLICA);
     let request = kept_request(&dir, Release::V4_0_2, &[1, 11]);

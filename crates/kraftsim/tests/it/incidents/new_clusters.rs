@@ -98,6 +98,7 @@ fn each_machine_has_a_name_of_its_own() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_stored_address_that_breaks_the_quorum_is_named() {
     let advertised = "advertised.listeners=CONTROLLER://localhost:9093";
     let dir = to_dynamic_quorum(advertised, "; restart all");
@@ -119,6 +120,7 @@ fn a_line_that_measures_another_time_in_each_seed_is_one_problem() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_known_bug_is_not_blamed_on_the_configuration() {
     let set = |user| format!("admin set-credential {user} SCRAM-SHA-256");
     let delete = "admin delete-credential bob SCRAM-SHA-256";

@@ -172,6 +172,7 @@ fn check_procedure(
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn no_incident_passes_wrongly_or_loses_more_than_reported() {
     let names = super::incidents_with("result.json").into_iter();
     // Outside the long tier, only the three-digit seeds and these regression cases run.

@@ -29,6 +29,7 @@ fn the_command_log_is_not_taken_for_the_option() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_gate_passes_without_a_mistake() {
     check(&gate(), GATE, "as expected");
 }

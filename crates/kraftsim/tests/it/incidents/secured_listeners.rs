@@ -24,8 +24,8 @@ fn quorum(format: &str, protocol: &str) -> Workdir {
     dir
 }
 
-/// Pastes the first procedure with tools that log their calls. One that connects fails unless its file has the settings.
-fn calls(dir: &Workdir, line: &str, variables: &str) -> Vec<String> {
+/// Saves the first procedure, and tools that log their calls. One that connects fails unless its file has the settings.
+fn save_procedure(dir: &Workdir, line: &str) {
     let document = dir.json(line);
     let checks = list(&document["procedures"][0]["commands"]).iter();
     let checks = checks.filter_map(|command| command["host_check"].as_str());
@@ -45,6 +45,10 @@ case "$*" in *--dry-run) exit;; *--bootstrap-*) grep -qx ssl.key.password=a "$fi
 echo "$*" | grep -Eo '^format|describe|(add|remove)-controller' >>"$CALLS"
 "#,
     );
+}
+
+/// Pastes the saved procedure, and returns the calls of the tools.
+fn calls(dir: &Workdir, variables: &str) -> Vec<String> {
     dir.shell(&format!(
         "rm -rf bin backup-*; mkdir bin; chmod +x tool; for name in storage metadata-quorum; do cp tool bin/kafka-$name.sh; done; : >calls
          sed 's/^# only then type \\(DONE=[0-9]*\\).*/\\1/' script | CALLS=$PWD/calls {variables} PATH=$PWD/bin:$PATH sh 2>/dev/null || true"
@@ -53,12 +57,14 @@ echo "$*" | grep -Eo '^format|describe|(add|remove)-controller' >>"$CALLS"
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_voter_is_removed_only_if_the_settings_can_add_it_again() {
     for protocol in crate::tier::sample(1, ["SASL_PLAINTEXT", "SSL", "SASL_SSL"]) {
         let dir = quorum("format all initial-controllers", protocol);
         dir.shell("rm -r kept/a/node-3/data/*");
         let line = format!("diagnose --on 4.4.0 --seeds 1 {}", kept_nodes(&[1, 2, 3]));
-        let with = |file: &str| calls(&dir, &line, &format!("CONTROLLER_CLIENT_PROPERTIES={file}"));
+        save_procedure(&dir, &line);
+        let with = |file: &str| calls(&dir, &format!("CONTROLLER_CLIENT_PROPERTIES={file}"));
         assert_eq!(with(""), [""; 0]);
         assert_eq!(with("missing.properties"), [""; 0]);
         assert_eq!(with("wrong.properties"), ["format"]);
@@ -81,6 +87,7 @@ fn a_voter_is_removed_only_if_the_settings_can_add_it_again() {
 
 /// `oracle/kafka-oracle secured` has run these requests on real controllers.
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_requests_are_those_that_have_repaired_a_real_quorum() {
     let recording = repo_file("tests/kafka-recordings/samples/secured-quorum.json");
     let recording: serde_json::Value = serde_json::from_str(&recording).unwrap();

@@ -55,6 +55,7 @@ fn check_only_failure(dir: &Workdir, line: &str, name: &str) -> String {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_lower_minimum_isr_fails_and_a_higher_one_is_a_warning() {
     let dir = configurations(STATIC, "min.insync.replicas=2\n");
     let line = format!("rehearse {NEW} {UPGRADE} --require healthy --require no-loss");

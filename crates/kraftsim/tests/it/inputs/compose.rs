@@ -65,6 +65,7 @@ fn a_single_service_is_rehearsed() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn controllers_are_read_and_skipped_services_are_reported() {
     let case = cluster();
     case.rehearse(PROJECT, 2, &["Docker volume project_third", "--data 3="]);

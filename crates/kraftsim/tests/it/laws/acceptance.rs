@@ -75,6 +75,7 @@ impl Case {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_second_bug_with_the_same_symptom_is_named_however_the_first_is_excused() {
     for seed in 0..by_tier(1, 4, 40) {
         let case = Case::new(seed, false);

@@ -47,6 +47,7 @@ fn exit_of(node: u8) -> String {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn no_obstacle_is_blamed_for_a_condition_that_fails_without_it() {
     for seed in 0..by_tier(6, 48, 400) {
         let rng = &mut Rng::from_seed(seed);
@@ -79,6 +80,7 @@ fn no_obstacle_is_blamed_for_a_condition_that_fails_without_it() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn of_several_obstacles_the_one_that_the_condition_needs_is_named() {
     for seed in 0..by_tier(4, 24, 200) {
         let rng = &mut Rng::from_seed(seed);

@@ -22,6 +22,7 @@ fn search(seed: u64) -> String {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_failure_of_the_retry_fails_the_search() {
     for seed in 0..by_tier(1, 4, 40) {
         let (dir, search) = (Workdir::new(), search(seed));

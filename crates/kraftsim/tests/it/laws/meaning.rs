@@ -362,6 +362,7 @@ fn a_name_means_what_the_id_of_its_node_means() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_name_works_in_every_command() {
     let steps = "let victim = follower;crash victim;run 1s;expect down victim;start victim;run until caught-up victim within 30s";
     let dir = with_path(3, &format!("on 4.4.0;{steps}"));
@@ -419,6 +420,7 @@ const SIZED: [[&str; 3]; 9] = [
 ];
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_varied_fault_of_size_zero_is_the_control() {
     let (rng, mut faults) = (&mut Rng::from_seed(1), SIZED);
     rng.shuffle(&mut faults);

@@ -19,6 +19,7 @@ const SAME: [&str; 4] = [
 const DIFFERENT: [&str; 3] = ["crash 1 2", "crash 1\ncrash 3", "wipe 2\ncrash 3"];
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_path_without_a_version_has_a_verdict_only_if_it_has_one_meaning() {
     for case in 0..by_tier(2, 12, 96) {
         let mut rng = Rng::from_seed(case as u64);

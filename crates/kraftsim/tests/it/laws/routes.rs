@@ -243,6 +243,7 @@ fn ending(seed: u64) -> (String, &'static str, &'static str) {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn run_sweep_and_exhaust_agree_on_the_run_without_faults() {
     for seed in 0..by_tier(6, 18, 120) {
         let (lines, options, result) = ending(seed);
@@ -271,6 +272,7 @@ fn run_sweep_and_exhaust_agree_on_the_run_without_faults() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn an_option_a_line_a_parameter_and_the_library_agree() {
     let body = format!("{START}{}\nrun until stable\n", LOSS.join("\n"));
     for seed in 0..by_tier(3, 12, 60) {
@@ -304,6 +306,7 @@ fn an_option_a_line_a_parameter_and_the_library_agree() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn the_options_a_path_file_and_the_library_agree() {
     for seed in 0..by_tier(3, 6, 30) {
         let rng = &mut Rng::from_seed(seed);

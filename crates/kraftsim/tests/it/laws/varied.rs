@@ -65,6 +65,7 @@ const WITHOUT_EFFECT: [[&str; 2]; 3] = [
 ];
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_change_without_effect_has_no_verdict_wherever_it_is_named() {
     for seed in 0..by_tier(3, 18, 90) {
         let rng = &mut Rng::from_seed(seed);
@@ -106,6 +107,7 @@ fn a_change_without_effect_has_no_verdict_wherever_it_is_named() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn only_the_row_of_an_unused_rule_set_has_no_verdict() {
     let lines = format!(
         "parameter release 4.4.0;environment ideal;release $release;controllers 1;format all;{START}"

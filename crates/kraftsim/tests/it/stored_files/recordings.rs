@@ -4,6 +4,7 @@ use super::{files_of, releases_since};
 use crate::workdir::assert_contains;
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_recording_has_the_events_of_its_scenario() {
     let line = "replay simulations/museum/KAFKA-20839.scenario --recorded recording.json";
     for release in releases_since("0.1.0") {

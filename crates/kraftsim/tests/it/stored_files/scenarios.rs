@@ -43,6 +43,7 @@ fn change(row: &[String], run: &Value) -> String {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn scenarios_keep_their_events_transcripts_and_verdicts() {
     let (mut runs, changes) = (table("runs.tsv"), table("changes.tsv"));
     if !cfg!(feature = "full-tests") {

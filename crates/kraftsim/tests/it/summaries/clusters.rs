@@ -59,6 +59,7 @@ fn a_collection_says_what_is_missing() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
 fn a_rehearsal_blames_the_step_that_does_the_harm() {
     let text = "version 5\nenvironment ideal\nrelease 3.9.1\ncontrollers 1\nbrokers 11 12\nformat all\nstart all\n\
         run until unfenced brokers within 30s\ncreate-topic orders partitions 1 replication-factor 2\nrun 5s\nstop all\n";
