@@ -89,14 +89,15 @@ impl ScenarioAgent {
         if options.has_no_overrides() && scenario.has_transcript() {
             mismatches = find_mismatches(scenario, &output.printed, &run);
         }
-        if run.has_real_node() {
+        // The hashes are those of the run up to its last line, as for the generated run of which the scenario can be a copy.
+        let (mut summary, events_hash) = (run.check_summary(), run.world().hash());
+        let (hash, hash_with_files) = (run.hash_with(&summary), run.hash_with_files(&summary));
+        if run.has_real_node() && run.has_start_under_way() {
             run.end_starts();
+            summary = run.check_summary();
         }
-        let summary = &run.check_summary();
-        let last_summary = run
-            .summary_after_starts()
-            .unwrap_or_else(|| summary.clone());
-        let mut judgement = self.judge_summary(last_summary, &ineffective);
+        let summary = run.summary_after_starts().unwrap_or(summary);
+        let mut judgement = self.judge_summary(summary, &ineffective);
         for mismatch in &mismatches {
             let problem = output_mismatch(&mismatch.span, &mismatch.printed);
             judgement.mismatches.push(problem);
@@ -111,7 +112,6 @@ impl ScenarioAgent {
         warnings.extend(logged_faults(&judgement));
         let recorded = self.recorder.map(|recorder| recorder.finish());
         let (changes, mut steps) = recorded.unwrap_or_default();
-        let (hash, hash_with_files) = (run.hash_with(summary), run.hash_with_files(summary));
         run.observer_mut()
             .record_final_violations(judgement.check_summary());
         if let Some(&last) = steps.last() {
@@ -137,7 +137,7 @@ impl ScenarioAgent {
             activations: observer.activations().to_vec(),
             hash,
             hash_with_files,
-            events_hash: run.world().hash(),
+            events_hash,
             bootstrap: observer.bootstrap_outcome().clone(),
             is_uniformly_formatted: observer.is_uniformly_formatted(),
             events: run.world().events(),

@@ -66,7 +66,7 @@ impl Run {
         self.run_until(limit, |run| !run.has_start_under_way());
     }
 
-    fn has_start_under_way(&self) -> bool {
+    pub(crate) fn has_start_under_way(&self) -> bool {
         (self.machines()).any(|machine| is_loading(machine) && self.is_new(machine))
     }
 
