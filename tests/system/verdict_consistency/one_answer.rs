@@ -130,15 +130,14 @@ fn compare_searches(text: &str, accept: &str, judgement: &Judgement) {
 #[test]
 fn a_scenario_gets_one_answer() {
     let generated = scenarios(
-        tier::by_tier(0, 8, 60),
+        tier::by_tier(0, 24, 60),
         tier::by_tier(&["1"][..], &["1"], &["1", "1 2 3"]),
         1,
     )
     .into_iter()
     .map(|case| case.text);
-    let fixed = tier::by_tier(&WITH_KNOWN_BUGS[..1], &WITH_KNOWN_BUGS, &WITH_KNOWN_BUGS)
-        .iter()
-        .map(|text| (*text).to_owned());
+    let fixed =
+        (WITH_KNOWN_BUGS.iter().step_by(tier::by_tier(3, 2, 1))).map(|text| (*text).to_owned());
     let mut seen = BTreeSet::new();
     for text in fixed.chain(generated) {
         for accept in ["all", "none"] {

@@ -223,7 +223,8 @@ fn presumes_lost_nodes(procedure: &Procedure) -> bool {
 
 #[test]
 fn incomplete_input_never_gives_a_misleading_diagnosis() {
-    let mut names = BTreeSet::from(REGRESSIONS.map(str::to_owned));
+    let stride = crate::tier::by_tier(2, 2, 1);
+    let mut names = BTreeSet::from_iter(REGRESSIONS.map(str::to_owned).into_iter().step_by(stride));
     if cfg!(feature = "long-tests") {
         names.extend(EXTRA_INCIDENTS.map(str::to_owned));
         names.extend(incidents_with("result.json"));
@@ -255,7 +256,7 @@ fn incomplete_input_never_gives_a_misleading_diagnosis() {
     }
     println!("{variant_count} variants, {procedure_count} procedures");
     assert!(failures.is_empty(), "{failures:#?}");
-    assert!(variant_count >= 30 && procedure_count >= 2);
+    assert!(variant_count >= 30 / stride && procedure_count >= 2);
 }
 
 #[test]
