@@ -130,7 +130,7 @@ fn an_acl_that_an_older_release_cannot_read_is_named() {
 
 #[test]
 fn a_split_vote_is_named_only_if_it_ends() {
-    for name in ["on-slow-links", "with-default-timeouts"] {
+    for name in ["on-slow-links", "with-default-timeouts", "with-pre-vote"] {
         assert_eq!(
             causes_of(&format!("causes/split-vote-{name}")),
             [(Symptom::NoActiveController, vec!["long-split-vote"])]

@@ -8,7 +8,9 @@ use raft::Role;
 use records::feature::METADATA_VERSION;
 use records::metadata::MetadataRecord;
 use records::{NodeId, ReplicaKey};
-use releases::raft::{ElectionBackoff, ObserverFetchTimeout, PreVote, ZeroCheckpointOffer};
+use releases::raft::{
+    ElectionBackoff, ElectionLoss, ObserverFetchTimeout, PreVote, ZeroCheckpointOffer,
+};
 use scenario::condition::{Clause, Condition, Entity, Fact};
 use scenario::{Problem, duration};
 use world::Machine;
@@ -16,7 +18,7 @@ use world::Machine;
 use super::{Agent, Run, facts_of, positive_facts};
 use crate::observer::EventData;
 
-/// On the slowest links of random runs, about one split vote in 100 lasts for three minutes.
+/// On the slowest links of random runs, up to one split vote in 10 lasts for three minutes.
 const MAX_SPLIT_VOTE: Time = Time::from_secs(900);
 
 /// How far back to look for an exit when detecting a crash loop. The window exceeds the delay before an automatic restart.
@@ -297,9 +299,9 @@ impl Run {
     fn has_passing_split_vote(&self) -> bool {
         let is_candidate = |node: NodeView<'_>| {
             let rules = &node.rules().raft;
-            node.role() == Role::Candidate
-                && (rules.pre_vote, rules.election_backoff)
-                    == (PreVote::Absent, ElectionBackoff::Jittered)
+            matches!(node.role(), Role::Prospective | Role::Candidate)
+                && rules.election_backoff == ElectionBackoff::Jittered
+                && rules.election_loss != ElectionLoss::WaitsForTimeout
         };
         let is_active = |run: &Run| run.active_process().is_some();
         !self.has_real_node()

@@ -104,7 +104,7 @@ pub(super) const FINDING_ROWS: &[KnownFailure] = &[
                    epoch of other removed controllers, which then cannot follow the leader.")
         .symptoms(&[NodeBehind]).needs(&[RemovedCandidate])
         .workaround("Stop a controller after you have removed it from the voters."),
-    finding("long-split-vote", "Before 4.0, two candidates can split the vote for minutes, because their longest backoff varies by \
+    finding("long-split-vote", "Before 4.1, two candidates can split the vote for minutes, because their longest backoff varies by \
                    only 50 ms.")
         .symptoms(&[NoActiveController]).needs(&[PassingSplitVote])
         .workaround("Wait: the quorum recovers by itself."),

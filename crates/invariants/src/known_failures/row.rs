@@ -58,7 +58,7 @@ pub enum Precondition {
     ClearedElrAfterDeletion,
     /// A removed voter without pre-vote still campaigns, and only non-voters are in a later epoch than the active controller.
     RemovedCandidate,
-    /// A candidate without pre-vote campaigns, and a controller becomes active within 15 minutes without any intervention.
+    /// A candidate that backs off after a lost election campaigns, and a controller becomes active within 15 minutes without any intervention.
     PassingSplitVote,
     /// The committed log has an ACL for the operation `TWO_PHASE_COMMIT`.
     TwoPhaseCommitAcl,
