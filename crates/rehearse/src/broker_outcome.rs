@@ -12,7 +12,7 @@ use records::NodeId;
 use releases::Release;
 use scenario::condition::PartitionState;
 use serde::Serialize;
-use world::{Direction, DiskState, LinkState, Machine, World};
+use world::{DiskState, Machine, World};
 
 use crate::facts::{QuorumFacts, broker_ids, machines_with, partition_in, serving_brokers};
 use crate::messages::electable;
@@ -251,12 +251,7 @@ fn with_newest_image(run: &Run) -> Option<NodeView<'_>> {
 /// Whether a broker is cut off from most controllers, and from another broker. Brokers that only lack the controllers go on serving
 /// until they are fenced.
 fn is_cut_off(world: &World, id: NodeId) -> bool {
-    let is_cut = |other: &&Machine| {
-        let (from, to) = (id, other.id());
-        let mut directions =
-            [Direction { from, to }, Direction { from, to }.reversed()].into_iter();
-        from != to && directions.any(|direction| world.network().state(direction) == LinkState::Cut)
-    };
+    let is_cut = |other: &&Machine| crate::facts::is_cut(world, id, other.id());
     let controllers = || machines_with(world, ProcessRole::Controller);
     2 * controllers().filter(is_cut).count() >= controllers().count()
         && machines_with(world, ProcessRole::Broker).any(|other| is_cut(&other))

@@ -10,7 +10,7 @@ use scenario::condition::Fact;
 use scenario::variants::has_size_zero;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::{Roll, Timing};
-use scenario::{Action, Command, ExpectedOutcome};
+use scenario::{Action, Command, ExpectedOutcome, Problem};
 use world::Machine;
 
 use crate::command_step::halted_by;
@@ -225,7 +225,7 @@ impl PlanRunner<'_> {
                 voters: format.voters.or(self.voters_option(id)),
                 ..format.clone()
             };
-            let output = self.perform_now(DiskAction::Format(format).into())?;
+            let (output, _) = self.perform_now(DiskAction::Format(format).into())?;
             let disk = self.cluster.machine(id).disk();
             ensure(has_files(disk, ""), || output.join("; "))?;
         }
@@ -244,29 +244,21 @@ impl PlanRunner<'_> {
             ) => self.is_network_cut = true,
             _ => {}
         }
-        self.cluster.run_for(Time::ZERO);
-        let result = self.cluster.run.perform_with_effect(action);
-        let idle = result.map_err(|problem| problem.message)?;
-        self.record_action(action.clone());
+        let (_, idle) = self.perform_now(action.clone())?;
         // A path has no `try` for a fault, so the control of a table needs none.
         let is_control = action.ends_fault() || has_size_zero(&Command::Action(action.clone()));
         idle.filter(|_| !is_control)
             .map_or(Ok(()), |why| Err(why.message))
     }
 
-    /// Performs and records an action that can be impossible, and returns its output.
-    fn perform_now(&mut self, action: Action) -> Executed<Vec<String>> {
+    /// Performs and records an action that can be impossible. Returns its output, and why it has changed nothing, if that shows at once.
+    fn perform_now(&mut self, action: Action) -> Executed<(Vec<String>, Option<Problem>)> {
         self.cluster.run_for(Time::ZERO);
-        let result = self.cluster.run.perform(&action, &(0..0));
-        result.map_err(|problem| problem.message)?;
-        Ok(self.record_action(action))
-    }
-
-    /// Adds an action that has been performed to the script, and returns its output.
-    fn record_action(&mut self, action: Action) -> Vec<String> {
+        let result = self.cluster.run.perform_with_effect(&action);
+        let idle = result.map_err(|problem| problem.message)?;
         let timed = Timing::At(self.run().now(), Box::new(Command::Action(action)));
         self.cluster.director.record(timed.into());
-        self.cluster.run.take_output()
+        Ok((self.cluster.run.take_output(), idle))
     }
 
     fn send_expecting(&mut self, request: &ClientAction, outcome: ExpectedOutcome) -> Executed {

@@ -30,17 +30,16 @@ pub(crate) fn has_running_leader(world: &World, node: NodeView<'_>) -> bool {
 
 /// Whether a node is paused, or cut off from its leader. Its quorum state can name that leader all the same.
 pub(crate) fn is_kept_from_leader(world: &World, node: NodeView<'_>) -> bool {
-    let is_cut = |to| {
-        let link = Direction {
-            from: node.id(),
-            to,
-        };
-        [link, link.reversed()]
-            .map(|link| world.network().state(link))
-            .contains(&LinkState::Cut)
-    };
+    let leader = node.leader_and_epoch().leader;
     world.machine(node.id()).is_some_and(Machine::is_paused)
-        || node.leader_and_epoch().leader.is_some_and(is_cut)
+        || leader.is_some_and(|leader| is_cut(world, node.id(), leader))
+}
+
+/// Whether the link between two nodes is cut in either direction.
+pub(crate) fn is_cut(world: &World, from: NodeId, to: NodeId) -> bool {
+    let link = Direction { from, to };
+    let states = [link, link.reversed()].map(|link| world.network().state(link));
+    from != to && states.contains(&LinkState::Cut)
 }
 
 pub(crate) fn processes(world: &World) -> impl Iterator<Item = NodeView<'_>> {

@@ -6,7 +6,7 @@ use scenario::{Action, Problem, Span};
 use world::{DiskFault, DiskState, SimDisk};
 
 use super::Run;
-use super::effects::{Effect, Expectation, is_bit_flip};
+use super::effects::{Effect, Expectation, PendingEffect, is_bit_flip};
 use crate::observer::ResponseCode;
 
 /// The errors that a request can get because a node has not yet registered, reported its levels, or been unfenced.
@@ -20,10 +20,12 @@ impl Run {
     /// Like [`Self::perform`], for a run that does not track effects. Returns why the action has changed nothing, if that shows at once.
     #[doc(hidden)]
     pub fn perform_with_effect(&mut self, action: &Action) -> Result<Option<Problem>, Problem> {
-        let untracked = self.effects.clone();
         self.effects.is_tracked = true;
         let result = self.perform(action, &(0..0));
-        let mut effects = std::mem::replace(&mut self.effects, untracked).take();
+        self.effects.is_tracked = false;
+        let is_fault = |pending: &PendingEffect| matches!(pending.expected, Expectation::Fault(..));
+        self.effects.pending.retain(is_fault);
+        let mut effects = self.effects.take();
         effects.retain(|(effect, _)| *effect == Effect::None);
         result.map(|()| effects.into_iter().next().map(|(_, why)| why))
     }
