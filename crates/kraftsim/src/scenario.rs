@@ -83,7 +83,7 @@ pub(crate) fn judge_variant(
     let (scenario, mut outcome) = play_with_jars(text, jar_releases)?;
     let (options, files) = (Options::default(), InputFiles::new());
     let inputs = ScenarioInputs::new(&scenario, &options, &files);
-    inputs.attribute(&mut outcome.judgement, outcome.events);
+    inputs.attribute_outcome(&mut outcome);
     let effects = inputs.effects_on(&outcome.judgement, Some(outcome.hash));
     Ok((outcome.judgement, effects))
 }

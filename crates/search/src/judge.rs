@@ -2,7 +2,7 @@
 
 use engine::ViolationFilter;
 use engine::judge::{JudgedViolation, Judgement, Policy, Status};
-use engine::playback::{InputFiles, Options, StopRule};
+use engine::playback::{InputFiles, Options, ScenarioOutcome, StopRule};
 use invariants::{CheckSummary, Skip, Violation};
 use scenario::{Problem, Scenario};
 
@@ -88,6 +88,12 @@ impl ScenarioInputs<'_> {
     /// Finds the known causes of the failures and unexpected exits in `judgement`. `events` is the event count of the judged run.
     pub fn attribute(self, judgement: &mut Judgement, events: u64) {
         self.attribute_status(judgement, Status::Failed, events);
+    }
+
+    /// Like [`Self::attribute`], for the judgement of a whole outcome.
+    pub fn attribute_outcome(self, outcome: &mut ScenarioOutcome) {
+        let events = outcome.events;
+        outcome.revise(|judgement| self.attribute(judgement, events));
     }
 
     /// Like [`Self::attribute`], for the violations with this status.

@@ -156,7 +156,7 @@ impl<'a> Sweep<'a> {
         let edits = overlaps.edits.unwrap_or_default();
         let (planner, points) = Planner::of(&outcome.journal, &edits, first_entry);
         let inputs = ScenarioInputs::new(scenario, options, files);
-        inputs.attribute(&mut outcome.judgement, outcome.events);
+        inputs.attribute_outcome(&mut outcome);
         Ok(Sweep {
             scenario,
             files,

@@ -100,8 +100,15 @@ impl ScenarioOutcome {
 
     /// Judges the run by another policy.
     pub fn set_policy(&mut self, policy: Policy) {
-        self.judgement.policy = policy;
+        self.revise(|judgement| judgement.policy = policy);
+    }
+
+    /// Changes the judgement, and keeps `failures` in step with it: which lines fail depends on the policy and on the causes.
+    #[doc(hidden)]
+    pub fn revise<T>(&mut self, change: impl FnOnce(&mut Judgement) -> T) -> T {
+        let result = change(&mut self.judgement);
         self.failures = self.judgement.failed_lines().cloned().collect();
+        result
     }
 
     /// Whether all expectations and invariants held, whatever was printed.

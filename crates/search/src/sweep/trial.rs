@@ -111,16 +111,16 @@ impl Sweep<'_> {
         (scenario, options): (&Scenario, &Options),
         outcome: &mut ScenarioOutcome,
     ) -> (SweepRun, LostRequests) {
-        let judgement = &mut outcome.judgement;
-        ScenarioInputs::new(scenario, options, self.files).attribute(judgement, outcome.events);
-        let lost = LostRequests::excuse(
-            judgement,
-            |request| can_cost(point, self.start_time, request),
-            ScenarioInputs::new(self.scenario, options, self.files),
-            &self.judgement,
-        );
-        outcome.failures = judgement.failed_lines().cloned().collect();
-        let mut run = classify(judgement);
+        ScenarioInputs::new(scenario, options, self.files).attribute_outcome(outcome);
+        let lost = outcome.revise(|judgement| {
+            LostRequests::excuse(
+                judgement,
+                |request| can_cost(point, self.start_time, request),
+                ScenarioInputs::new(self.scenario, options, self.files),
+                &self.judgement,
+            )
+        });
+        let mut run = classify(&outcome.judgement);
         if !run.outcome.is_failure() && !lost.requests.is_empty() {
             run = SweepRun::new(SweepOutcome::Unacknowledged, "not acknowledged".to_owned());
         }

@@ -199,8 +199,7 @@ pub(super) fn run_like_library(file: &Path) -> io::Result<bool> {
     let (options, files) = (Options::default(), InputFiles::new());
     let mut outcome = playback::run(&scenario, &options, &mut search::file_loader(&files))
         .map_err(io::Error::other)?;
-    ScenarioInputs::new(&scenario, &options, &files)
-        .attribute(&mut outcome.judgement, outcome.events);
+    ScenarioInputs::new(&scenario, &options, &files).attribute_outcome(&mut outcome);
     Ok(outcome.expectations_hold())
 }
 

@@ -44,9 +44,7 @@ pub(crate) fn run_with_loader(
 pub(crate) fn find_causes(report: &mut RunReport, loader: Loader) {
     let outcome = &mut report.outcome;
     ScenarioInputs::new(&report.scenario, &report.options, &loader.loaded)
-        .attribute(&mut outcome.judgement, outcome.events);
-    // Whether `expect violation BUG` is met depends on the causes.
-    outcome.failures = outcome.judgement.failed_lines().cloned().collect();
+        .attribute_outcome(outcome);
     if outcome.judgement.first_failure().is_some() {
         report.causal_chain = causal_events(&report.scenario, &report.options, &loader);
     }

@@ -166,8 +166,7 @@ fn run_seed(report: &RunReport, seed: u64) -> Result<ScenarioOutcome, Problem> {
     // Drop the journal and the final node states (`left`), because results are buffered until earlier seeds finish.
     (outcome.journal, outcome.final_states) = Default::default();
     set_policy(report, &mut outcome);
-    ScenarioInputs::new(&scenario, &report.options, &report.loaded)
-        .attribute(&mut outcome.judgement, outcome.events);
+    ScenarioInputs::new(&scenario, &report.options, &report.loaded).attribute_outcome(&mut outcome);
     Ok(outcome)
 }
 

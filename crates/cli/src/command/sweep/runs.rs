@@ -113,15 +113,15 @@ pub(super) fn reports(
                     .found(problem.render(terminal::Style::Plain))
                     .advice("this is a bug in kraftsim: please report it")
             })?;
-        let judgement = &mut report.outcome.judgement;
-        judgement.policy = sweep
-            .judgement
-            .policy_with(AddedFaults::RequestsMustSucceed);
-        if group.is_unacknowledged() {
-            // The sweep has excused every line that fails in this run.
-            judgement.excuse_lost_requests(&[], &judgement.clone());
-        }
-        report.outcome.failures = judgement.failed_lines().cloned().collect();
+        report.outcome.revise(|judgement| {
+            judgement.policy = sweep
+                .judgement
+                .policy_with(AddedFaults::RequestsMustSucceed);
+            if group.is_unacknowledged() {
+                // The sweep has excused every line that fails in this run.
+                judgement.excuse_lost_requests(&[], &judgement.clone());
+            }
+        });
         Ok(report)
     });
     reports.collect()

@@ -84,10 +84,8 @@ impl Runner {
                 let mut outcome = playback::run(&scenario, options, &mut file_loader(&files))
                     .map_err(|problem| problem.message)?;
                 outcome.ignore_transcript();
-                let judgement = &mut outcome.judgement;
-                judgement.policy = judgement.policy.clone().accepting(accepted.clone());
-                ScenarioInputs::new(&scenario, options, &files)
-                    .attribute(judgement, outcome.events);
+                outcome.set_policy(outcome.judgement.policy.clone().accepting(accepted.clone()));
+                ScenarioInputs::new(&scenario, options, &files).attribute_outcome(&mut outcome);
                 Ok(outcome)
             },
         );
