@@ -14,6 +14,14 @@ pub fn by_tier<T>(default: T, full: T, long: T) -> T {
     }
 }
 
+/// Sizes a costly test of the long tier: `usual`, or `whole` if `KRAFTSIM_OVERNIGHT` is set.
+pub fn overnight<T>(usual: T, whole: T) -> T {
+    match std::env::var_os("KRAFTSIM_OVERNIGHT") {
+        None => usual,
+        Some(_) => whole,
+    }
+}
+
 /// Returns at most `count` evenly spaced items in the default tier, and all of them in the others.
 pub fn sample<T>(count: usize, items: impl IntoIterator<Item = T>) -> Vec<T> {
     let items = Vec::from_iter(items);

@@ -264,7 +264,10 @@ fn the_model_answers_questions_about_time_as_the_manual_says() {
             }
             continue;
         }
-        let model = simulate_seeds(&question(name), tier::by_tier(1, 50, 200));
+        let model = simulate_seeds(
+            &question(name),
+            tier::by_tier(1, 50, tier::overnight(50, 200)),
+        );
         if comparison == "race" {
             assert_same_race(name, &model, real, event);
             continue;

@@ -6,7 +6,7 @@ use std::fs;
 
 use kraftsim_tests::cli::{run_cli, run_line};
 use kraftsim_tests::repository::{files, root};
-use kraftsim_tests::tier::by_tier;
+use kraftsim_tests::tier::{by_tier, overnight};
 use regex_lite::Regex;
 use serde_json::{Value, json};
 
@@ -68,7 +68,7 @@ fn violations_from_one_known_bug_share_one_failure_folder() {
 fn the_limits_profile_fails_only_for_known_bugs() {
     let line = format!(
         "explore --profile limits --seeds 1..{} --no-failures",
-        by_tier(31, 31, 501)
+        by_tier(31, 31, overnight(101, 501))
     );
     for (options, has_accepted_failures) in [("--accept all", true), ("--new-only", false)] {
         let report = run_json(&format!("{line} {options}"));

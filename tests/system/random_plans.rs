@@ -3,7 +3,7 @@
 use determinism::Rng;
 use engine::run::BugOverrides;
 use invariants::known_failures::KnownFailure;
-use kraftsim_tests::tier::by_tier;
+use kraftsim_tests::tier::{by_tier, overnight};
 use kraftsim_tests::upgrade_paths::{Path, RELEASES, random_path};
 use rehearse::{PhaseVerdict, Rehearsal, Step};
 use scenario::Scenario;
@@ -46,7 +46,7 @@ fn is_as_requested(path: &Path, rehearsal: &Rehearsal) -> bool {
 
 #[test]
 fn a_supported_plan_ends_as_requested_or_meets_a_finding() {
-    let (count, mut with_finding) = (by_tier(3, 40, 1_000), 0);
+    let (count, mut with_finding) = (by_tier(3, 40, overnight(200, 1_000)), 0);
     for (seed, path) in paths(count, 0) {
         assert!(path.expected().is_supported, "{path}");
         let rehearsal = path.rehearse(seed, &fixed_bugs());
@@ -93,7 +93,7 @@ fn a_plan_whose_update_is_not_written_does_not_end_as_requested() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn the_script_of_any_plan_repeats_its_run() {
-    for (seed, path) in paths(by_tier(2, 12, 300), 1) {
+    for (seed, path) in paths(by_tier(2, 12, overnight(60, 300)), 1) {
         let rehearsal = path.rehearse(seed, &BugOverrides::default());
         let text = Scenario::from_commands("", &rehearsal.script).to_string();
         let replay = kraftsim::play(&text).unwrap();

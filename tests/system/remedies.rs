@@ -7,6 +7,7 @@ use engine::playback::{self, Options};
 use kraftsim::Release::{V3_9_2, V4_3_1, V4_4_0};
 use kraftsim::property::{Checker, Generator};
 use kraftsim_tests::repository::{files, root};
+use kraftsim_tests::tier;
 use rayon::prelude::*;
 use scenario::Scenario;
 use search::{InputFiles, Remedy, RemedyEffect, ScenarioInputs};
@@ -76,25 +77,29 @@ fn no_workaround_fails_in_the_museum() {
 fn every_workaround_that_is_tried_helps_in_some_random_runs() {
     let profiles: Vec<_> = search::explore::Profile::all().collect();
     let generator = Generator::new([V3_9_2, V4_3_1], [V4_4_0]).latest();
-    let tally = tally((70_001..=70_500_u64).into_par_iter().filter_map(|seed| {
-        if seed % 2 == 0 {
-            let path = generator.generate(seed).unwrap();
-            return Some(Checker::strict().verdict(&path).unwrap().scenario());
-        }
-        let profile = profiles[seed as usize / 2 % profiles.len()];
-        let release = if seed % 3 == 0 { V3_9_2 } else { V4_4_0 };
-        let exploration = search::explore::Exploration::new(
-            profile,
-            &[release],
-            engine::run::BugOverrides::default(),
-        )
-        .ok()?;
-        Some(
-            campaign::Campaign::from_exploration(exploration)
-                .replay(seed)
-                .scenario,
-        )
-    }));
+    let tally = tally(
+        (70_001..=tier::overnight(70_060_u64, 70_500))
+            .into_par_iter()
+            .filter_map(|seed| {
+                if seed % 2 == 0 {
+                    let path = generator.generate(seed).unwrap();
+                    return Some(Checker::strict().verdict(&path).unwrap().scenario());
+                }
+                let profile = profiles[seed as usize / 2 % profiles.len()];
+                let release = if seed % 3 == 0 { V3_9_2 } else { V4_4_0 };
+                let exploration = search::explore::Exploration::new(
+                    profile,
+                    &[release],
+                    engine::run::BugOverrides::default(),
+                )
+                .ok()?;
+                Some(
+                    campaign::Campaign::from_exploration(exploration)
+                        .replay(seed)
+                        .scenario,
+                )
+            }),
+    );
     let withheld = tally.get("withheld").into_iter().flatten();
     for (bug, count) in withheld.filter(|(_, count)| **count > 2) {
         assert!(
@@ -106,11 +111,7 @@ fn every_workaround_that_is_tried_helps_in_some_random_runs() {
 
 #[test]
 fn paths_that_follow_the_checklist_hit_no_bug_that_it_avoids() {
-    let count = if cfg!(feature = "long-tests") {
-        1000
-    } else {
-        20
-    };
+    let count = tier::by_tier(20, 20, tier::overnight(60, 1_000));
     let precautions = Precaution::ALL.map(|(precaution, _)| precaution);
     for from in [V3_9_2, V4_3_1] {
         let generator = Generator::new([from], [V4_4_0]).latest();

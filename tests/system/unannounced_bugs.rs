@@ -11,6 +11,7 @@ use invariants::known_failures::KnownFailure;
 use kraftsim::property::{Checker, Generator, UpgradePath};
 use kraftsim_tests::bug_search::read_searches;
 use kraftsim_tests::museum::{RESULTS, search_target};
+use kraftsim_tests::tier::overnight;
 use rayon::prelude::*;
 use releases::{KNOWN_BUGS, KnownBug, Release};
 use scenario::{Scenario, parse};
@@ -271,7 +272,7 @@ fn no_bug_is_named_as_another_in_random_runs() {
         .collect();
     let tallies = hits.into_par_iter().flat_map(|(bug, hit, profile)| {
         let releases = search_target(bug).releases(&hit.profile);
-        let seeds = hit.seed..hit.seed + 40;
+        let seeds = hit.seed..hit.seed + overnight(3, 40);
         seeds.into_par_iter().map(move |seed| {
             Tally::of_random_run(&format!("{} {seed}", hit.profile), bug, |bugs| {
                 let exploration = Exploration::new(profile, &releases, bugs).unwrap();
@@ -291,14 +292,16 @@ fn no_bug_is_named_as_another_on_upgrade_paths() {
     let bugs: Vec<_> = bugs_with_symptoms()
         .filter(|bug| !bug.is_in(Release::V4_4_0))
         .collect();
-    let tallies = (0..30 * bugs.len()).into_par_iter().map(|index| {
-        let (bug, seed) = (bugs[index % bugs.len()], index as u64);
-        let path = generator.generate(seed).unwrap();
-        Tally::of_random_run(&path.to_text(), bug, |bugs| {
-            attributed(&judge_path(&path, bugs))
-        })
-    });
+    let tallies = (0..overnight(3, 30) * bugs.len())
+        .into_par_iter()
+        .map(|index| {
+            let (bug, seed) = (bugs[index % bugs.len()], index as u64);
+            let path = generator.generate(seed).unwrap();
+            Tally::of_random_run(&path.to_text(), bug, |bugs| {
+                attributed(&judge_path(&path, bugs))
+            })
+        });
     tallies
         .reduce(Tally::default, Tally::add)
-        .assert_all_unnamed(50);
+        .assert_all_unnamed(overnight(5, 50));
 }

@@ -133,6 +133,8 @@ fn every_stored_hazard_is_reported_in_five_steps() {
 fn the_generator_finds_every_stored_hazard() {
     // The lower tiers search only for the first, which is common.
     let hazards = StoredHazard::all().take(tier::by_tier(1, 1, usize::MAX));
+    // Two of them need more than a thousand paths.
+    let hazards = hazards.filter(|stored| stored.seed < tier::overnight(1_000, u64::MAX));
     // Hazards with the same options share one search.
     let searches = hazards.into_group_map_by(|stored| format!("{:?}", stored.generator));
     searches.into_par_iter().for_each(|(_, mut missing)| {
@@ -202,7 +204,7 @@ fn paths_cover_every_release_and_feature() {
 #[test]
 fn a_path_executes_its_steps_and_matches_its_scenario() {
     let mut fired = Vec::new(); // For each scheduled fault, whether it was triggered.
-    for seed in 1..=tier::by_tier(24, 24, 1_000) {
+    for seed in 1..=tier::by_tier(24, 24, tier::overnight(64, 1_000)) {
         let path = any_release_generator().generate(seed).unwrap();
         let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
         fired.extend(
@@ -295,7 +297,7 @@ fn only_two_known_bugs_cannot_be_injected_into_a_path() {
 fn a_rule_override_fails_the_same_paths_as_the_buggy_release() {
     let (checker, mut trigger_count) = (Checker::accepting_known_hazards(), 0);
     let modified_release: Release = "4.0.1+legacy_file_level=CheckedAtStart".parse().unwrap();
-    for seed in 1..=tier::by_tier(40, 40, MAX_PATHS) {
+    for seed in 1..=tier::by_tier(40, 40, tier::overnight(60, MAX_PATHS)) {
         let check = |to| {
             checker.check(
                 &Generator::new([V3_9_2], [to])

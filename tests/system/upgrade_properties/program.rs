@@ -36,7 +36,7 @@ fn the_program_and_the_library_agree_on_every_path() {
     ] {
         let mut failure_count = 0;
         // The JSON output lists a limited number of failures, so compare 10 seeds at a time.
-        for first_seed in (1..=tier::by_tier(10, 10, 200)).step_by(10) {
+        for first_seed in (1..=tier::by_tier(10, 10, tier::overnight(20, 200))).step_by(10) {
             let (mut failures, mut passed_count) = (Vec::new(), 0);
             for seed in first_seed..first_seed + 10 {
                 match checker.check(&Generator::new([V3_9_2], [V4_4_0]).generate(seed).unwrap()) {

@@ -5,7 +5,7 @@ use kraftsim::property::{
     UpgradePath, Verdict,
 };
 use kraftsim_tests::cli::{run_cli, run_line};
-use kraftsim_tests::tier::by_tier;
+use kraftsim_tests::tier::{by_tier, overnight};
 use serde_json::json;
 
 use crate::support::{read_repo_file, split_args};
@@ -145,7 +145,7 @@ fn generated_paths_have_each_kind_of_step_and_fail_in_no_new_way() {
     let supported = Generator::new(all(), all());
     let mut steps = (1..=100).flat_map(|seed| supported.generate(seed).unwrap().steps());
     assert!(!steps.any(|step| matches!(step, Step::Unsupported(_))));
-    for path in &paths[..by_tier(1, 10, 1_000)] {
+    for path in &paths[..by_tier(1, 10, overnight(40, 1_000))] {
         let verdict = Checker::accepting_known_hazards().check(path).unwrap();
         assert_ne!(verdict.outcome(), Outcome::Failed);
     }

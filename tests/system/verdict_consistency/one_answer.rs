@@ -130,8 +130,12 @@ fn compare_searches(text: &str, accept: &str, judgement: &Judgement) {
 #[test]
 fn a_scenario_gets_one_answer() {
     let generated = scenarios(
-        tier::by_tier(0, 24, 60),
-        tier::by_tier(&["1"][..], &["1"], &["1", "1 2 3"]),
+        tier::by_tier(0, 24, tier::overnight(24, 60)),
+        tier::by_tier(
+            &["1"][..],
+            &["1"],
+            tier::overnight(&["1"][..], &["1", "1 2 3"]),
+        ),
         1,
     )
     .into_iter()
@@ -164,7 +168,11 @@ fn a_seed_gets_the_answer_of_its_scenario() {
         ("bootstrap", Release::V3_9_2),
         ("membership", Release::V4_4_0),
     ] {
-        for seed in 1..=tier::by_tier(u64::from(profile == "bootstrap"), 5, 200) {
+        for seed in 1..=tier::by_tier(
+            u64::from(profile == "bootstrap"),
+            5,
+            tier::overnight(10, 200),
+        ) {
             let exploration = Exploration::new(
                 profile.parse::<Profile>().unwrap(),
                 &[release],

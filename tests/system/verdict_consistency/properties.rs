@@ -34,7 +34,11 @@ const SCENARIO_SUFFIXES: [(&str, bool); 4] = [
 ];
 
 fn case_count(full_count: usize) -> usize {
-    tier::by_tier(full_count.div_ceil(80), full_count, 10 * full_count)
+    tier::by_tier(
+        full_count.div_ceil(80),
+        full_count,
+        tier::overnight(2, 10) * full_count,
+    )
 }
 
 /// Generates `unmutated_count` scenarios without a mutant, followed by one scenario for each mutant of the tier.
@@ -97,7 +101,10 @@ fn every_mutant_fails_in_every_entry_point() {
     use kraftsim_tests::mutants::{RESULTS, mutant_target};
 
     let searches = read_searches(RESULTS).unwrap();
-    for mutant in searched_mutants() {
+    for mutant in searched_mutants()
+        .into_iter()
+        .step_by(tier::overnight(3, 1))
+    {
         let Some(hit) = &searches[mutant.name()].median else {
             continue;
         };
@@ -119,7 +126,7 @@ fn all_entry_points_agree_on_random_runs() {
         ("bootstrap", Release::V3_9_2),
         ("membership", Release::V4_4_0),
     ] {
-        for seed in 1..=tier::by_tier(1, 8, 160) {
+        for seed in 1..=tier::by_tier(1, 8, tier::overnight(16, 160)) {
             let exploration = Exploration::new(
                 profile.parse::<Profile>().unwrap(),
                 &[release],
@@ -131,7 +138,7 @@ fn all_entry_points_agree_on_random_runs() {
         }
     }
     assert!(
-        tier::IS_DEFAULT || passes > 5 && !causes.is_empty(),
+        tier::IS_DEFAULT || passes > tier::by_tier(0, 5, 10) && !causes.is_empty(),
         "{passes} {causes:?}"
     );
 }

@@ -49,7 +49,8 @@ fn a_release_without_a_predecessor_is_refused() {
 #[test]
 #[cfg(feature = "long-tests")]
 fn the_drafts_and_the_final_text_pass_the_whole_plan() {
-    for options in ["", "--rule legacy_file_deletion=AfterCommit"] {
+    let designs = ["", "--rule legacy_file_deletion=AfterCommit"];
+    for options in &designs[..crate::tier::overnight(1, 2)] {
         let text = Workdir::new().expect(&format!("test-plan {options}"), 0, &[]);
         assert_eq!(text.matches("Not covered").count(), 4, "{text}");
     }

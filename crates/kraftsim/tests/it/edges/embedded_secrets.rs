@@ -62,7 +62,7 @@ stop all
 
 #[test]
 fn no_output_has_a_joined_password_or_the_id_of_a_token() {
-    for seed in 0..tier::by_tier(2, 12, 100) {
+    for seed in 0..tier::by_tier(2, 12, tier::overnight(24, 100)) {
         let dir = Workdir::after(&scenario(&mut Rng::from_seed(seed)));
         let flags = [
             "--transcript",

@@ -79,7 +79,7 @@ impl<'a> Archives<'a> {
 }
 
 fn seeds(full_count: u8) -> std::ops::Range<u8> {
-    0..tier::by_tier(1, full_count, 200)
+    0..tier::by_tier(1, full_count, tier::overnight(2 * full_count, 200))
 }
 
 struct Sampler(Rng);

@@ -88,8 +88,7 @@ fn every_incident_has_the_same_diagnosis() {
     names.retain(|name| !WITHOUT_PROPERTIES.contains(&name.as_str()));
     names.sort();
     assert!(names.len() > 100);
-    // Check every 24th incident, or all of them in a long test run.
-    let stride = crate::tier::by_tier(24, 24, 1);
+    let stride = crate::tier::by_tier(24, 24, crate::tier::overnight(11, 1));
     let mismatches = names.iter().step_by(stride).filter(|name| {
         let [mut from_dirs, mut from_archives] = diagnose_both(name, "");
         // Only an archive records whether its node was running.

@@ -225,7 +225,7 @@ fn presumes_lost_nodes(procedure: &Procedure) -> bool {
 fn incomplete_input_never_gives_a_misleading_diagnosis() {
     let stride = crate::tier::by_tier(2, 2, 1);
     let mut names = BTreeSet::from_iter(REGRESSIONS.map(str::to_owned).into_iter().step_by(stride));
-    if cfg!(feature = "long-tests") {
+    if crate::tier::by_tier(false, false, crate::tier::overnight(false, true)) {
         names.extend(EXTRA_INCIDENTS.map(str::to_owned));
         names.extend(incidents_with("result.json"));
     }

@@ -60,7 +60,7 @@ impl Holders {
 #[test]
 fn a_random_plan_keeps_a_partition_only_if_a_running_replica_has_its_records() {
     let incident = Incident::new("seed-1059");
-    let count = tier::by_tier(1, 24, 300);
+    let count = tier::by_tier(1, 24, tier::overnight(48, 300));
     let (mut kept_count, mut destroyed_count) = (0, 0);
     for seed in 0..count {
         let mut rng = Rng::from_seed(seed);

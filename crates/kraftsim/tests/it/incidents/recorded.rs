@@ -76,7 +76,7 @@ fn check_incident(name: &str) -> Option<bool> {
     let recording = read_recording(name).unwrap();
     let arguments: Vec<&str> = strings(&recording["arguments"]).collect();
     let incident = Incident::new(name);
-    let seeds = tier::by_tier(2, 4, 32);
+    let seeds = tier::by_tier(2, 4, tier::overnight(4, 32));
     let options = format!("--seeds {seeds} --jobs 1");
     let state = match recording["live_copies"].as_array() {
         _ if !arguments.contains(&"-c") => "",

@@ -201,6 +201,7 @@ mod recorded {
 
     use super::super::{Incident, incidents_with, read_recording, recorded_arguments};
     use super::*;
+    use crate::tier::{by_tier, overnight};
 
     #[test]
     fn restored_brokers_are_a_suspected_loss() {
@@ -260,7 +261,7 @@ mod recorded {
                 };
                 // The 32 seeds of the default include the first, and fail if that fails.
                 let status = match status(1) {
-                    Some(0) => status(if cfg!(feature = "long-tests") { 32 } else { 4 }),
+                    Some(0) => status(by_tier(4, 4, overnight(4, 32))),
                     status => status,
                 };
                 assert!(!is_damaged || status != Some(0), "{command} passes {name}");

@@ -3,7 +3,7 @@
 use determinism::Rng;
 use itertools::Itertools as _;
 
-use crate::tier::by_tier;
+use crate::tier::{by_tier, overnight};
 use crate::workdir::Workdir;
 
 /// Asserts that `run`, the library and, in the larger tiers, `sweep` give this status, and that the program prints `part`.
@@ -91,7 +91,7 @@ fn the_verdict_does_not_depend_on_when_in_a_start_the_scenario_ends() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_slow_environment_hides_no_election_storm() {
-    for seed in 0..by_tier(2, 5, 100) {
+    for seed in 0..by_tier(2, 5, overnight(10, 100)) {
         let mut rng = Rng::from_seed(seed);
         let millis = rng.range(11, 100);
         let (declaration, command) = match seed % 5 {
