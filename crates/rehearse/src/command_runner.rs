@@ -11,11 +11,10 @@ use scenario::variants::has_size_zero;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::{Roll, Timing};
 use scenario::{Action, Command, ExpectedOutcome, Problem};
-use world::Machine;
 
 use crate::command_step::halted_by;
 use crate::expectations::FailedLine;
-use crate::facts::quorum_needs;
+use crate::facts::{has_pause, quorum_needs};
 use crate::plan::{CommandStep, NodeChanges, RollOrder};
 use crate::plan_runner::PlanRunner;
 use crate::stored::has_files;
@@ -53,7 +52,7 @@ impl PlanRunner<'_> {
 
     /// Whether a fault keeps nodes from following the leader, so that they need not be healthy.
     pub(super) fn is_under_fault(&self) -> bool {
-        self.is_network_cut || self.cluster.machines().any(Machine::is_paused)
+        self.is_network_cut || has_pause(self.run())
     }
 
     fn execute_command(&mut self, command: &Command, step: &CommandStep) -> Executed {
@@ -173,11 +172,12 @@ impl PlanRunner<'_> {
             }
             _ => {
                 self.running(action.clone().nodes_mut())?;
-                self.perform_now(action.clone().into())?;
+                self.inject(&action.clone().into())?;
                 if let ProcessAction::Pause(_, Some(time))
                 | ProcessAction::PauseThread(_, _, time) = action
                 {
-                    self.run_until(*time, |_| false);
+                    self.pauses_end = self.pauses_end.max(self.run().now() + *time);
+                    self.run_until(Time::ZERO, |_| false);
                 }
             }
         }

@@ -115,7 +115,13 @@ impl Step {
         // A fault that the next step ends lasts until the cluster is quiet. It would otherwise take no time, and test nothing.
         let mut actions = next.commands().iter().filter_map(Command::action);
         let adds_fault = is_fault(next) && !actions.any(Action::ends_fault);
-        is_wait(self) || is_fault(self) && (is_wait(next) || adds_fault)
+        let has_length = matches!(
+            self.commands(),
+            [Command::Action(Action::Process(
+                ProcessAction::Pause(_, Some(_)) | ProcessAction::PauseThread(..)
+            ))]
+        );
+        is_wait(self) || has_length || is_fault(self) && (is_wait(next) || adds_fault)
     }
 
     /// Whether the step fails if Kafka refuses its request.

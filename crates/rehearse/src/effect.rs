@@ -25,6 +25,7 @@ pub enum MissingEffect {
     NotVoter(NodeId),
     StillVoter(NodeId),
     StillRunning(NodeId),
+    Paused(NodeId),
     StillRegistered(NodeId),
 }
 
@@ -40,6 +41,7 @@ impl fmt::Display for MissingEffect {
             Self::NotVoter(id) => write!(f, "node {id} is not a voter"),
             Self::StillVoter(id) => write!(f, "node {id} is still a voter"),
             Self::StillRunning(id) => write!(f, "node {id} still runs"),
+            Self::Paused(id) => write!(f, "node {id} is paused, and does not stop"),
             Self::StillRegistered(id) => write!(f, "node {id} is still registered"),
         }
     }
@@ -63,6 +65,7 @@ impl MissingEffect {
             Self::Level(feature, 0) if feature == KRAFT_VERSION => {
                 "before 4.1, Kafka accepts kraft.version=1 and keeps the quorum static: roll to 4.1 or later first".to_owned()
             }
+            Self::Paused(id) => format!("before this step, resume node {id}, or wait for the end of its pause with `run`"),
             Self::StillVoter(id) | Self::StillRegistered(id) => {
                 format!("stop node {id} first, so that it cannot join again")
             }

@@ -8,6 +8,7 @@ use engine::run::Run;
 use records::NodeId;
 use scenario::action::ProcessAction;
 use scenario::{Action, Condition};
+use world::Machine;
 
 use crate::plan::NodeChanges;
 use crate::plan_runner::PlanRunner;
@@ -123,6 +124,9 @@ impl Host for StepHost<'_, '_> {
                 runner.record_quorum_loss(ids);
                 for id in ids {
                     runner.cluster.director.disable_restart(*id);
+                    if runner.machine(*id).is_some_and(Machine::is_paused) {
+                        runner.paused_at_stop.insert(*id);
+                    }
                 }
             }
             Moment::WhileDown(id) => runner.apply_changes(id, self.changes),

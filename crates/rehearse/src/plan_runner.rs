@@ -16,7 +16,7 @@ use world::{Machine, World};
 
 use super::broker_outcome::BrokerMonitor;
 use super::expectations::Expectations;
-use super::facts::quorum_needs;
+use super::facts::{has_pause, quorum_needs};
 use super::loss::LogsByNode;
 use super::messages::Replication;
 use super::plan::{
@@ -62,6 +62,10 @@ pub(super) struct PlanRunner<'a> {
     pub(super) expectations: Expectations,
     /// Whether a step has cut links since the last `heal`.
     pub(super) is_network_cut: bool,
+    /// When the last pause with a length ends.
+    pub(super) pauses_end: Time,
+    /// The nodes that this phase could not stop, because they were paused.
+    pub(super) paused_at_stop: BTreeSet<NodeId>,
 }
 
 impl<'a> PlanRunner<'a> {
@@ -114,6 +118,8 @@ impl<'a> PlanRunner<'a> {
             started_beside: None,
             expectations: Expectations::default(),
             is_network_cut: false,
+            pauses_end: Time::ZERO,
+            paused_at_stop: BTreeSet::new(),
         };
         runner.schedule_crash();
         runner
@@ -166,12 +172,16 @@ impl<'a> PlanRunner<'a> {
     }
 
     /// Executes a step, or the first start, and waits for the cluster to become quiet. Returns whether it did. A cut or a pause whose
-    /// length the path gives is not prolonged.
+    /// length the path gives is not prolonged, and the last step waits for the end of such a pause.
     pub(super) fn run_phase(&mut self, step: Option<&Step>, next: Option<&Step>) -> bool {
         self.stopped_after = None;
         match step {
             None => self.first_start(),
             Some(step) => self.execute_step(step),
+        }
+        let now = self.run().now();
+        if next.is_none() && self.pauses_end > now {
+            self.run_until(self.pauses_end.since(now), |run| !has_pause(run));
         }
         let is_timed = matches!((step, next), (Some(step), Some(next)) if step.is_timed(next));
         let has_settled = is_timed && self.is_under_fault()
@@ -341,8 +351,11 @@ impl<'a> PlanRunner<'a> {
         self.operate(self.pacing(), |operator| operator.stop(&nodes, None));
     }
 
-    /// Sets the release and the configuration of the node's next process.
+    /// Sets the release and the configuration of the node's next process. A process that has not stopped keeps its own.
     pub(super) fn apply_changes(&mut self, id: NodeId, changes: &NodeChanges) {
+        if self.paused_at_stop.contains(&id) {
+            return;
+        }
         if let Some(release) = changes.releases.get(&id) {
             self.cluster.director.set_next_release(id, *release);
         }

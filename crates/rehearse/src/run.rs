@@ -16,6 +16,7 @@ use world::{DownReason, Machine, SimDisk, World};
 use super::diagnose::{
     Finding, findings, resignation_finding, short_fetch_timeout, timeouts_without_leader,
 };
+use super::effect::MissingEffect;
 use super::facts::{
     QuorumFacts, has_running_leader, is_kept_from_leader, level_name, replaced_voters,
 };
@@ -183,12 +184,15 @@ fn run_phase(
     if is_last {
         runner.expectations.finish();
     }
+    let paused = take(&mut runner.paused_at_stop).pop_first();
     outcome.audit = Audit {
         brokers,
         no_quorum_without: take(&mut runner.no_quorum_without),
         old_brokers,
         stopped: runner.stopped.clone(),
-        missing_effect: runner.missing_effect(phase),
+        missing_effect: paused
+            .map(MissingEffect::Paused)
+            .or_else(|| runner.missing_effect(phase)),
         has_late_voter: take(&mut runner.has_late_voter)
             && step.is_some_and(|step| step.new_configs().next().is_some()),
         harmful_start: runner.harmful_start(),

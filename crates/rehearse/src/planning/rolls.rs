@@ -2,7 +2,7 @@
 
 use records::NodeId;
 use releases::Release;
-use scenario::action::{NodeSelector, Nodes};
+use scenario::action::{NodeSelector, Nodes, ProcessAction};
 use scenario::verbs::time::{Roll, Timing};
 
 use super::assignment::{Assignment, assign};
@@ -165,7 +165,10 @@ impl StepBuilder<'_> {
                 self.roll_in_order(ids, release);
                 Ok(())
             }
-            _ => self.stop(nodes).and_then(|()| self.start(nodes, release)),
+            _ => {
+                self.crash(ProcessAction::Stop(nodes.clone(), None))?;
+                self.start(nodes, release)
+            }
         }
     }
 

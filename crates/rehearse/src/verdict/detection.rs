@@ -17,6 +17,7 @@ use super::problem::{Problem, ProblemKind as Kind};
 use super::stranded::StrandedPartitions;
 use super::text::LostRange;
 use crate::diagnose::{Assumption, Cause, Finding, deduplicate};
+use crate::effect::MissingEffect;
 use crate::expectations::{FailedLine, joined_reasons};
 use crate::facts::{names_kraft_version, underlying_feature};
 use crate::lists::{distinct, find_or_push, non_empty};
@@ -353,6 +354,7 @@ fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome, ending: OutagePerio
     let unexplained = audit.missing_effect.clone().filter(|effect| {
         !kinds.iter().any(|kind| match kind {
             Kind::NodesDown(ids) => effect.node().is_some_and(|id| ids.contains(&id)),
+            _ if matches!(effect, MissingEffect::Paused(_)) => false,
             kind => matches!(kind, Kind::Refused | Kind::RollStopped),
         })
     });

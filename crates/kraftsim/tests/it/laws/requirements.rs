@@ -113,11 +113,61 @@ fn a_fault_that_changes_nothing_fails_unless_it_is_a_control() {
     for (steps, is_met) in [
         ("isolate all; run 1s; heal", false),
         ("cut 1 2; cut 1 2; run 100ms; heal", false),
+        ("pause 2; pause 2; resume 2", false),
         ("loss 0% 1 2; run 100ms; heal", true),
     ] {
         let steps = steps.split("; ").map(str::to_owned).collect_vec();
         check(0, &[], &steps, Requirement::Healthy, is_met);
     }
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
+fn a_pause_with_a_length_lasts_into_the_next_steps() {
+    for case in 0..by_tier(1, 8, 48) {
+        let rng = &mut Rng::from_seed(case as u64);
+        let mut nodes = VOTERS;
+        rng.shuffle(&mut nodes);
+        let ([first, second, _], length) = (nodes, rng.range(20, 40));
+        let mut steps = vec![format!("pause {first} for {length}s")];
+        let is_over = case % 2 == 1;
+        steps.extend(is_over.then(|| format!("run {length}s")));
+        steps.push(match case / 2 % 2 {
+            0 => format!("pause {second} for 1s"),
+            _ => format!("restart {second}"),
+        });
+        check(case, &[], &steps, Requirement::Quorum, is_over);
+    }
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
+fn a_step_that_cannot_stop_a_paused_node_fails_for_that_reason() {
+    let (dir, cluster) = new_cluster(&VOTERS, &[]);
+    let moved = dir.read("2.properties").replace("=data", "=elsewhere");
+    dir.write("moved.properties", moved);
+    for step in [
+        "restart 2",
+        "restart 1 2",
+        "restart all",
+        "roll",
+        "stop 2",
+        "then-config 2=moved.properties\nrestart 2",
+    ] {
+        let path = format!("version 2\n{cluster}pause 2\n{step}\nresume 2\n");
+        dir.write("a.path", path);
+        let line = "rehearse --path a.path --seeds 1 --json";
+        let document = dir.expect(line, 1, &["node 2 is paused, and does not stop"]);
+        assert!(!document.contains("\"violation\""), "{step}: {document}");
+    }
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
+fn a_restart_of_most_voters_is_an_outage_inside_one_step() {
+    let steps = ["restart 2 3".to_owned()];
+    check(0, &[], &steps, Requirement::Healthy, true);
+    check(0, &[], &steps, Requirement::Quorum, false);
 }
 
 #[test]
