@@ -274,7 +274,7 @@ impl FailedLine<'_> {
             {
                 None
             }
-            None => self.obstacle(index, &state, &Needs::of_request(), command),
+            None => self.obstacle(index, &state, &Needs::of_request(action), command),
         };
         let request = action.to_string();
         let start = self.outcome.began.get(index).copied().unwrap_or(0);

@@ -10,7 +10,7 @@
 //! | [`Subject::Nothing`] | no | no | no | no |
 
 use records::NodeId;
-use scenario::action::{NodeSelector, Nodes};
+use scenario::action::{ClientAction, NodeSelector, Nodes};
 use scenario::condition::{Clause, Count, Fact, Polarity, Quantifier};
 
 /// Whether an obstacle is the cause of a failed line.
@@ -112,9 +112,12 @@ impl Needs {
         Needs(clauses.into_iter().map(need).collect())
     }
 
-    /// A request needs an active controller.
-    pub(super) fn of_request() -> Self {
-        Needs(vec![(Subject::Quorum, Vec::new())])
+    /// A request needs an active controller, unless one node answers it by itself.
+    pub(super) fn of_request(request: &ClientAction) -> Self {
+        Needs(vec![match request {
+            ClientAction::DescribeFeatures(node) => (Subject::Process, vec![node.value]),
+            _ => (Subject::Quorum, Vec::new()),
+        }])
     }
 
     fn strongest(&self, of: impl Fn(Subject, &[NodeSelector]) -> Relevance) -> Relevance {

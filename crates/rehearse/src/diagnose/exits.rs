@@ -222,8 +222,13 @@ fn classify_exit(
     };
     let error = down.to_string();
     let exited_empty = facts.batches.is_empty() && matches!(down, DownReason::Ended(_));
-    // A fatal fault carries only its text, so the damaged file is recognized by its name.
-    if let Some(damage) = damage(&|name| error.contains(name)) {
+    if machine.exit_reason() == Some(ExitReason::DiskError)
+        && machine.disk().degraded_operations() > 0
+    {
+        // A write that fails can leave a damaged file, which is then the consequence of the exit.
+        (Cause::Unclassified, error, None)
+    } else if let Some(damage) = damage(&|name| error.contains(name)) {
+        // A fatal fault carries only its text, so the damaged file is recognized by its name.
         damage
     } else if let Some((place, _, why)) = unsupported_level(machine, facts) {
         let why = format!("{} has {why}", path::file_name(&place.file));

@@ -293,7 +293,9 @@ fn advice(verdict: &Verdict, problem: &Problem) -> Option<String> {
     };
     let voter_count = || {
         let run = &verdict.results().groups.first()?.example;
-        Some(run.phases.get(problem.step?)?.facts.as_ref()?.voters.len())
+        // A step that ends without a controller has no facts.
+        let mut phases = run.phases.get(..=problem.step?)?.iter().rev();
+        Some(phases.find_map(|phase| phase.facts.as_ref())?.voters.len())
     };
     let text = match &problem.kind {
         kind if kind.status() == Status::Passed => return None,

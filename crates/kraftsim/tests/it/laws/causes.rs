@@ -149,6 +149,33 @@ fn a_workaround_is_not_blamed_for_what_its_trial_has_added() {
 }
 
 #[test]
+#[cfg(feature = "full-tests")]
+fn a_lost_quorum_is_not_blamed_for_a_request_that_one_node_answers() {
+    let start = "version 6; controllers 1 2 3; format all; start 1; run 2s";
+    let is_blamed =
+        |request| failure(&format!("{start}; {request}; run 1s"), "").contains("quorum is lost");
+    assert!(!is_blamed("describe-features 1"));
+    assert!(is_blamed("admin set-credential alice SCRAM-SHA-256"));
+}
+
+#[test]
+#[cfg(feature = "full-tests")]
+fn a_rehearsal_names_a_full_disk_and_counts_the_voters() {
+    let (dir, cluster) = super::new_cluster::new_cluster(&[1, 2, 3], &[]);
+    for (steps, right, wrong) in [
+        ("disk 2 full", "no space left", "cannot be used"),
+        ("stop 2\nstop 3", "take down fewer voters", "at least three"),
+    ] {
+        dir.write("a.path", format!("version 2\n{cluster}{steps}\n"));
+        let output = unwrapped(&dir.expect("rehearse --path a.path --seeds 1", 1, &[]));
+        assert!(
+            output.contains(right) && !output.contains(wrong),
+            "{output}"
+        );
+    }
+}
+
+#[test]
 fn a_trial_of_one_minute_claims_no_more() {
     for seed in 0..by_tier(1, 4, 20) {
         // An idle leader appends a record every 500 ms, so each of these offsets is reached, but only after more than a minute.
