@@ -63,8 +63,8 @@ impl<H: Host> Operator<'_, H> {
         }
         if running.iter().any(|id| self.host.run().is_up(*id)) {
             let down = Fact::Down(stopping).into();
-            let limit = kill_after.unwrap_or_default();
-            let timeout = (self.host.run()).after_starts(limit.max(self.pacing.shutdown_timeout));
+            let limit = kill_after.unwrap_or(self.pacing.shutdown_timeout);
+            let timeout = self.host.run().after_starts(limit);
             self.host.wait(&down, timeout, Purpose::Shutdown)?;
         }
         Ok(running)

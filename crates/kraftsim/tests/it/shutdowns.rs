@@ -20,6 +20,10 @@ fn stop_waits_for_its_own_limit() {
     assert_passes(&format!("{stalled}stop 1 within 2min\nexpect down 1\n"));
     assert_passes(&format!("{stalled}stop 1 within 35s\nexpect down 1\n"));
     assert_passes(&format!("{stalled}stop 1 within 10000h\nexpect down 1\n"));
+    let paused = stable("controllers 1") + "pause 1\n";
+    assert_passes(&format!(
+        "{paused}try stop 1 within 2s\nresume 1\nexpect outage at-most 3s\n"
+    ));
 }
 
 #[test]
