@@ -2,7 +2,8 @@
 //! the response at the address that [`output`] returns.
 #![allow(
     unsafe_code,
-    reason = "exporting a function under a fixed name counts as unsafe code"
+    unreachable_pub,
+    reason = "the page calls these functions by their fixed names, which the compiler cannot see"
 )]
 
 use std::cell::RefCell;
