@@ -78,7 +78,11 @@ pub(super) fn find_leak(dir: &Workdir, arguments: &str) -> Option<String> {
     let (status, mut text) = dir.output(&arguments.replace("ALL", ALL_LOGS));
     assert!(matches!(status, 0 | 1), "{arguments}: {text}");
     if arguments.contains("--report page.html") {
-        text += &dir.read("page.html");
+        // The embedded simulator was built before any secret existed, and takes seconds to decode.
+        let page = dir.read("page.html");
+        let (before, rest) = page.split_once("id=\"simulator\">").unwrap_or((&page, ""));
+        text += before;
+        text += rest.split_once('<').map_or("", |(_, after)| after);
         std::fs::remove_file(dir.join("page.html")).unwrap();
     }
     find_marker(text.as_bytes(), 3)
