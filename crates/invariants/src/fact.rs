@@ -291,6 +291,7 @@ forward! {
     controller_fault() -> Option<&'a str>;
     directory_id() -> Uuid;
     epoch() -> i32;
+    has_controller() -> bool;
     has_waiting_fetch() -> bool;
     high_watermark() -> Option<i64>;
     image() -> &'a MetadataImage;

@@ -152,6 +152,10 @@ impl WriterState {
         let Some(loader) = process.loader().filter(|loader| !loader.is_catching_up) else {
             return Ok(());
         };
+        // After a fault of its loader, a broker writes no snapshot by design (`metadataLoaderFaultHandler` in `core/…/SharedServer.scala`).
+        if !loader.is_complete && !process.has_controller() {
+            return Ok(());
+        }
         coverage.mark();
         let (loader_offset, latest) = (loader.offset, files.latest_snapshot);
         let previous_offset = std::mem::replace(&mut self.previous_offset, loader_offset);
