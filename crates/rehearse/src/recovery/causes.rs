@@ -88,7 +88,7 @@ pub(super) fn collect(
     findings.extend_from_slice(&inputs.next_restart.faults);
     findings.extend_from_slice(&inputs.next_restart.warnings);
     // This finding proposes to add the observers as voters. That would not repair a broken cluster, so it is not offered for one.
-    if verdict.status() < Status::Unhealthy {
+    if !is_broken {
         findings.extend(observers_finding(inputs, plan, results));
     }
     (findings, logs_agree)

@@ -30,8 +30,8 @@ const SYMPTOMS_OF_A_RETURN: [Symptom; 5] = [
 pub(super) struct PlainStart {
     /// The bugs that it hits, or that the files predict.
     bugs: BTreeSet<String>,
-    /// Whether a controller or a node does not work in it, so that it ends before it can hit those of a returning broker.
-    ends_early: bool,
+    /// Whether it cannot hit those of every returning broker: a controller or a node does not work in it, or a node runs already.
+    lacks_a_return: bool,
 }
 
 impl PlainStart {
@@ -51,7 +51,9 @@ impl PlainStart {
         );
         PlainStart {
             bugs,
-            ends_early: !baseline.always_has_leader() || !baseline.unhealthy_nodes.is_empty(),
+            lacks_a_return: !baseline.always_has_leader()
+                || !baseline.unhealthy_nodes.is_empty()
+                || !inputs.plans[0].running_nodes().is_empty(),
         }
     }
 
@@ -64,7 +66,7 @@ impl PlainStart {
         occurs_without_requests: impl FnOnce() -> bool,
     ) -> bool {
         bugs.iter().all(|bug| self.bugs.contains(*bug))
-            || self.ends_early
+            || self.lacks_a_return
                 && SYMPTOMS_OF_A_RETURN.contains(&symptom)
                 && occurs_without_requests()
     }
@@ -210,7 +212,7 @@ mod tests {
     #[test]
     fn a_bug_that_a_procedure_brings_in_is_no_risk_of_any_start() {
         use Symptom::{ImageDiffers, ReplacedBrokerStays};
-        for (bug, symptom, ends_early, without_requests, is_shared) in [
+        for (bug, symptom, lacks_a_return, without_requests, is_shared) in [
             ("of-the-start", ImageDiffers, false, false, true),
             ("other", ReplacedBrokerStays, true, true, true),
             ("other", ReplacedBrokerStays, false, true, false),
@@ -218,7 +220,10 @@ mod tests {
             ("other", ImageDiffers, true, true, false),
         ] {
             let bugs = BTreeSet::from(["of-the-start".to_owned()]);
-            let start = PlainStart { bugs, ends_early };
+            let start = PlainStart {
+                bugs,
+                lacks_a_return,
+            };
             assert_eq!(
                 start.shares(symptom, &[bug], || without_requests),
                 is_shared
