@@ -55,7 +55,10 @@ pub(crate) fn assert_snapshot(name: &str, printed: String) {
 /// Like [`assert_snapshot`]. If the text `may_wrap`, its lines can break elsewhere.
 pub(crate) fn assert_snapshot_wrapped(name: &str, printed: String, may_wrap: bool) {
     let path = root().join(format!("tests/expected-output/cli/{name}.txt"));
-    let words = |text: &str| kraftsim_tests::cli::unwrapped(&text.replace("\nstderr:", "\n"));
+    // A snapshot is stored with a slash for each backslash.
+    let words = |text: &str| {
+        kraftsim_tests::cli::unwrapped(&text.replace("\nstderr:", "\n").replace('\\', "/"))
+    };
     let is_same = |stored: String| words(&stored) == words(&printed);
     if may_wrap && fs::read_to_string(&path).is_ok_and(is_same) {
         return;
