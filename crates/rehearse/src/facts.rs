@@ -35,13 +35,10 @@ pub(crate) fn is_kept_from_leader(world: &World, node: NodeView<'_>) -> bool {
         || leader.is_some_and(|leader| is_cut(world, node.id(), leader))
 }
 
-/// Whether a process, or one of its threads, is paused.
+/// Whether any process, or one of its threads, is paused.
 pub(crate) fn has_pause(run: &Run) -> bool {
     let mut machines = run.world().machines();
-    machines.any(|machine| {
-        machine.is_paused()
-            || machine.process().is_some() && machine.threads_paused_until() > run.now()
-    })
+    machines.any(|machine| machine.has_pause(run.now()))
 }
 
 /// Whether the link between two nodes is cut in either direction.

@@ -328,6 +328,11 @@ impl Machine {
         matches!(self.process, ProcessState::Paused(_))
     }
 
+    /// Whether the process, or one of its threads, is paused at `now`.
+    pub fn has_pause(&self, now: Time) -> bool {
+        self.is_paused() || now < self.threads_paused_until()
+    }
+
     /// When the last pause of this thread alone ends; zero if it had none in the latest process.
     pub fn thread_paused_until(&self, thread: Thread) -> Time {
         self.threads_paused_until[thread as usize]

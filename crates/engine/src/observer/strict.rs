@@ -118,8 +118,7 @@ impl MachineObserver<'_> {
             has_injected_error,
         });
         // Time limits count these inspections, and a paused thread cannot meet them.
-        let is_paused = self.machine.is_paused() || self.now < self.machine.threads_paused_until();
-        if self.now >= state.next_inspection && !is_paused {
+        if self.now >= state.next_inspection && !self.machine.has_pause(self.now) {
             state.next_inspection = self.now + PERIOD;
             self.check_periodically(state, node);
         }

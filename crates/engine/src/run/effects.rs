@@ -70,6 +70,13 @@ pub(super) enum Expectation {
     Drift(NodeId, Time),
 }
 
+impl Expectation {
+    /// Whether a run that does not track effects waits for this one too.
+    pub(super) fn is_always_tracked(&self) -> bool {
+        matches!(self, Self::Fault(..))
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Impairment {
     Cut,
@@ -149,7 +156,7 @@ impl Effects {
     }
 
     pub(super) fn add_pending(&mut self, expected: Expectation) {
-        if self.is_tracked || matches!(expected, Expectation::Fault(..)) {
+        if self.is_tracked || expected.is_always_tracked() {
             let (group, span) = (self.group, self.span.clone());
             self.pending.push(PendingEffect {
                 group,

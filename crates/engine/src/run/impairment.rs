@@ -46,8 +46,7 @@ impl Run {
             DiskState::Slow(time) => time.max(self.world.environment().sync().1),
             DiskState::Full | DiskState::ReadOnly => return Impairment::Fault,
         };
-        if machine.is_paused()
-            || machine.threads_paused_until() > now
+        if machine.has_pause(now)
             || machine.clock_behind_until() > now
             || !machine.wall_clock().is_drift_free()
         {

@@ -6,7 +6,7 @@ use scenario::{Action, Problem, Span};
 use world::{DiskFault, DiskState, SimDisk};
 
 use super::Run;
-use super::effects::{Effect, Expectation, PendingEffect, is_bit_flip};
+use super::effects::{Effect, Expectation, is_bit_flip};
 use crate::observer::ResponseCode;
 
 /// The errors that a request can get because a node has not yet registered, reported its levels, or been unfenced.
@@ -23,8 +23,8 @@ impl Run {
         self.effects.is_tracked = true;
         let result = self.perform(action, &(0..0));
         self.effects.is_tracked = false;
-        let is_fault = |pending: &PendingEffect| matches!(pending.expected, Expectation::Fault(..));
-        self.effects.pending.retain(is_fault);
+        let pending = &mut self.effects.pending;
+        pending.retain(|pending| pending.expected.is_always_tracked());
         let mut effects = self.effects.take();
         effects.retain(|(effect, _)| *effect == Effect::None);
         result.map(|()| effects.into_iter().next().map(|(_, why)| why))
@@ -165,10 +165,7 @@ impl Run {
             Expectation::Pause(_, since) | Expectation::Drift(_, since) if now > since => {
                 Some(true)
             }
-            Expectation::Pause(id, _) => {
-                let machine = world.machine(id)?;
-                (!machine.is_paused() && machine.threads_paused_until() <= now).then_some(false)
-            }
+            Expectation::Pause(id, _) => (!world.machine(id)?.has_pause(now)).then_some(false),
             _ => None,
         });
     }

@@ -205,7 +205,7 @@ impl Director {
         self.act_at(now, ProcessAction::Disarm(Nodes::all()));
         for machine in run.world().machines() {
             let node = || Nodes::single(machine.id());
-            if machine.is_paused() || machine.threads_paused_until() > now {
+            if machine.has_pause(now) {
                 self.act_at(now, ProcessAction::Resume(node()));
             }
             if !machine.wall_clock().is_drift_free() {

@@ -76,9 +76,8 @@ impl Run {
 
     fn resume(&mut self, nodes: &Nodes) {
         let is_unpaused = |run: &Run, id| {
-            !run.machine(id).is_some_and(|machine| {
-                machine.is_paused() || machine.threads_paused_until() > run.now()
-            })
+            !run.machine(id)
+                .is_some_and(|machine| machine.has_pause(run.now()))
         };
         for id in self.select_except(nodes, is_unpaused, "is not paused") {
             self.world.resume(id);
