@@ -129,13 +129,6 @@ fn an_acl_that_an_older_release_cannot_read_is_named() {
 }
 
 #[test]
-#[cfg(feature = "full-tests")]
-fn a_broker_that_cannot_load_its_metadata_owes_no_snapshot() {
-    let outcome = crate::stored::replay("false-alarms/broker-cannot-load-its-snapshot");
-    assert_eq!(outcome.violations, []);
-}
-
-#[test]
 fn a_split_vote_is_named_only_if_it_ends() {
     for name in ["on-slow-links", "with-default-timeouts", "with-pre-vote"] {
         assert_eq!(

@@ -333,6 +333,8 @@ skips! {
         "The power failed while a node was syncing an epoch, a vote or records, which it has then lost.";
     UnconfirmedRemoval, "LDR-4/unconfirmed-removal", ["LDR-4"],
         "A leader that is no longer a voter must resign only once it has confirmed its removal.";
+    FailedLoader, "SNAP-6/failed-loader", ["SNAP-6"],
+        "A broker writes no snapshot after its loader has failed.";
     EarlierError, "RPC-1/earlier-error", ["RPC-1"],
         "Kafka refuses a malformed request before it checks the epoch and the receiver.";
     RepeatedVote, "RPC-1/repeated-vote", ["RPC-1"],

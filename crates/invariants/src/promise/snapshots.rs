@@ -9,7 +9,7 @@ use records::{NodeId, OffsetAndEpoch};
 use super::{Check, Fact, Process, Promise};
 use crate::inspection::{LogFiles, PERIOD};
 use crate::replica_log::ReplicaLog;
-use crate::{Breach, Context, Coverage};
+use crate::{Breach, Context, Coverage, Skip};
 
 /// The number of inspection [`PERIOD`]s after which deleting an old snapshot is overdue. Raft applies retention once a minute.
 const MAX_DELETION_PERIODS: u64 = 130;
@@ -153,7 +153,8 @@ impl WriterState {
             return Ok(());
         };
         // After a fault of its loader, a broker writes no snapshot by design (`metadataLoaderFaultHandler` in `core/…/SharedServer.scala`).
-        if !loader.is_complete && !process.has_controller() {
+        let has_failed = !loader.is_complete && !process.has_controller();
+        if coverage.excuse_if(has_failed, Skip::FailedLoader) {
             return Ok(());
         }
         coverage.mark();
