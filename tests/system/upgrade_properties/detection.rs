@@ -17,6 +17,8 @@ const MAX_PATHS: u64 = 600;
 struct StoredHazard {
     name: &'static str,
     generator: Generator,
+    /// A seed with which the generator has found it.
+    found_by: Option<u64>,
     seed: u64,
     text: &'static str,
 }
@@ -26,7 +28,7 @@ impl StoredHazard {
         let lines = include_str!("../../expected-output/upgrade-hazards.tsv").lines();
         lines.filter(|line| !line.starts_with('#')).map(|line| {
             let cells: Vec<_> = line.split('\t').collect();
-            let [name, from, to, seed, text] = cells[..] else {
+            let [name, from, to, found_by, seed, text] = cells[..] else {
                 panic!("{line}");
             };
             let generator = Generator::new([from.parse().unwrap()], [to.parse().unwrap()]);
@@ -38,6 +40,7 @@ impl StoredHazard {
                 } else {
                     generator
                 },
+                found_by: found_by.parse().ok(),
                 seed: seed.parse().unwrap(),
                 text,
             }
@@ -83,7 +86,7 @@ fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
         .iter()
         .filter(|mutant| needs_upgrade(**mutant) && **mutant != MISSED_BY_PATHS);
     // The lower tiers replay a stored scenario of each mutant, and search only for the first.
-    for mutant in mutants.take(tier::by_tier(1, 1, usize::MAX)) {
+    for mutant in mutants.step_by(tier::by_tier(usize::MAX, usize::MAX, tier::overnight(3, 1))) {
         let checker = baseline_checker.clone().with_bug(mutant.name());
         let generator = match mutant {
             // Few other pairs let the new release bootstrap from a legacy file.
@@ -133,16 +136,22 @@ fn every_stored_hazard_is_reported_in_five_steps() {
 fn the_generator_finds_every_stored_hazard() {
     // The lower tiers search only for the first, which is common.
     let hazards = StoredHazard::all().take(tier::by_tier(1, 1, usize::MAX));
-    // Two of them need more than a thousand paths.
-    let hazards = hazards.filter(|stored| stored.seed < tier::overnight(1_000, u64::MAX));
+    let hazards = hazards.filter(|stored| tier::overnight(stored.found_by.is_some(), true));
     // Hazards with the same options share one search.
     let searches = hazards.into_group_map_by(|stored| format!("{:?}", stored.generator));
     searches.into_par_iter().for_each(|(_, mut missing)| {
-        for seed in 1..=10_000 {
+        // The recorded seeds save the search, until a change of the model gives them other runs.
+        let recorded: BTreeSet<u64> = missing
+            .iter()
+            .filter_map(|stored| stored.found_by)
+            .collect();
+        for seed in recorded.into_iter().chain(1..=10_000) {
             let Some(stored) = missing.first() else { break };
             let path = stored.generator.generate(seed).unwrap();
             let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
-            missing.retain(|stored| !stored.is_in(&verdict));
+            for found in missing.extract_if(.., |stored| stored.is_in(&verdict)) {
+                println!("{} is found by seed {seed}", found.name);
+            }
         }
         let names: Vec<_> = missing.iter().map(|stored| stored.name).collect();
         assert!(names.is_empty(), "{names:?}");
