@@ -66,11 +66,18 @@ expect 1 kraftsim "${upgrade[@]}" --release-version 4.4
 
 cargo test --locked --profile fast --features long-tests -p kraftsim --test jars
 
-# Every shipped scenario passes on the jars that the oracle has fetched, or needs the model.
+# Every shipped scenario passes on the jars that the oracle has fetched, or needs the model. The long ones run only overnight.
 bound=()
 for libs in "${KAFKA_ORACLE_HOME:-$HOME/.cache/kafka-oracle}"/versions/{3.9,4}.*/libs; do
     [ ! -d "$libs" ] || bound+=(--jars "$(basename "$(dirname "$libs")")=$libs")
 done
-expect 2 kraftsim run simulations "${bound[@]}" --json
-json 'assert out["failed"] == 0, [run["file"] for run in out["scenarios"] if not run["passed"]]'
+scenarios=(simulations)
+if [ -z "${KRAFTSIM_OVERNIGHT:-}" ]; then
+    mapfile -t scenarios < <(git ls-files 'simulations/*.scenario' | grep -vFf tests/scenarios/long-scenarios.txt)
+fi
+expect 2 kraftsim run "${scenarios[@]}" "${bound[@]}" --json
+# On jars, a start on a full disk exits before it empties the log: see docs/limits.md.
+json '
+failed = [run["file"] for run in out["scenarios"] if not run["passed"]]
+assert failed == ["simulations/museum/KAFKA-21629.scenario"], failed'
 json "assert out['unreadable'] == $(grep -c '^error: this scenario cannot run on real nodes' "$work/err")"
