@@ -8,7 +8,7 @@ use engine::playback::Options;
 use kraftsim::property::{Checker, Outcome, RunResult, UpgradePath};
 use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::mutants::searched_mutants;
-use kraftsim_tests::tier::by_tier;
+use kraftsim_tests::tier::{by_tier, overnight};
 use rayon::prelude::*;
 use releases::Mutant;
 use scenario::parse;
@@ -18,11 +18,11 @@ use world::TraceOptions;
 
 use crate::support::{Workdir, split_args};
 
-/// Runs `check`, which returns an error message or `None`, on each mutant. Outside the long tier, checks only every twelfth.
+/// Runs `check`, which returns an error message or `None`, on each mutant of the tier's sample.
 fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
     let describe_error = |mutant: &Mutant| Some(format!("{}: {}", mutant.name(), check(*mutant)?));
     let mutants = searched_mutants();
-    let mutants = mutants.par_iter().step_by(by_tier(12, 12, 1));
+    let mutants = mutants.par_iter().step_by(by_tier(12, 12, overnight(5, 1)));
     let errors: Vec<String> = mutants.filter_map(describe_error).collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
@@ -177,7 +177,7 @@ fn the_causal_slice_has_the_triggering_event() {
 #[test]
 fn other_seeds_expose_a_timing_dependency() {
     let scenarios = kraftsim_tests::repository::root().join("simulations/kip-1170");
-    let seeds = by_tier("1", "2", "100");
+    let seeds = by_tier("1", "2", overnight("20", "100"));
     run_cli(&["run", "--seeds", seeds, scenarios.to_str().unwrap()]).assert_code(0);
 
     let folder = Workdir::new();

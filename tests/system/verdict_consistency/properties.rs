@@ -103,7 +103,7 @@ fn every_mutant_fails_in_every_entry_point() {
     let searches = read_searches(RESULTS).unwrap();
     for mutant in searched_mutants()
         .into_iter()
-        .step_by(tier::overnight(3, 1))
+        .step_by(tier::overnight(11, 1))
     {
         let Some(hit) = &searches[mutant.name()].median else {
             continue;

@@ -3,7 +3,8 @@
 set -euo pipefail
 root=$(dirname "$0")/../../../..
 histories=12
-[ -z "${KRAFTSIM_LONG:-}" ] || histories=300
+[ -z "${KRAFTSIM_LONG:-}" ] || histories=60
+[ -z "${KRAFTSIM_OVERNIGHT:-}" ] || histories=300
 expected='causes: [ABORTED-RECORDS, CONFIG-OF-A-DELETED-TOPIC, ELR-NOT-IN-SNAPSHOT, LOST-SCRAM-USERS]'
 if ! output=$("$root/oracle/deltas/check" "$JARS_4_4_0/*" "$histories") || ! grep -qxF "$expected" <<<"$output"; then
     printf '%s\nerror: expected status 0 and %s\n' "$output" "$expected" >&2
