@@ -168,7 +168,7 @@ skips! {
         "A real node does not show what CB-2 and CB-3 need. On it, CB-1 checks only repetitions and the moment of a leader change. \
          Small files other than quorum-state count as synced.";
     RealFault, "EXIT-1/real-node-faults", Omitted, ["EXIT-1"],
-        "Read errors, flipped bits, injected controller errors and records, small appends and combined nodes need the model.";
+        "Read errors, flipped bits, injected controller errors and records, small appends, combined nodes and starts on a full disk need the model.";
     Outage, "EXIT-1/outage", NotApplicable, ["EXIT-1"],
         "EXIT-1 accepts that a broker gives up its registration during an outage.";
     NewCluster, "LOG-1/new-cluster", Omitted, ["LOG-1", "BOOT-3", "LDR-1", "LDR-2", "LIN-1", "LOG-2"],

@@ -9,7 +9,7 @@ use releases::Release;
 use scenario::action::{Action, ClientAction, DiskAction, DiskPoint, ProcessAction};
 use scenario::condition::{Clause, Fact};
 use scenario::{Condition, Problem, Span};
-use world::{DownReason, Machine};
+use world::{DiskState, DownReason, Machine};
 
 use super::Run;
 
@@ -130,6 +130,11 @@ impl Run {
             Some("`small-appends`")
         } else if spec.brokers.contains(&id) {
             Some("a combined node")
+        } else if machine.disk().disk_state() == DiskState::Full
+            && !(release.rules().safeguards.recovery_error_keeps_log).is_present()
+        {
+            // The simulated disk fails a write before the one that causes KAFKA-21629, so the jars would always keep their log.
+            Some("a start on a full disk")
         } else {
             let mut faults = machine.disk().armed_faults().iter();
             faults.any(is_read_fault).then_some("a fault at a read")

@@ -39,6 +39,8 @@ expect 2 kraftsim matrix --kafka "$jars" --rule both-files=legacy-file
 # The real storage tool lacks an injected bug, so its refusal would be no result of the scenario.
 expect 2 kraftsim run simulations/museum/KAFKA-17794.scenario --jars "4.4.0=$JARS_4_4_0"
 grep -q '^error: this scenario cannot run on real nodes' "$work/err"
+expect 2 kraftsim run simulations/museum/KAFKA-21629.scenario --jars "4.4.0=$JARS_4_4_0"
+grep -q 'a start on a full disk needs the model' "$work/err"
 expect 2 kraftsim rehearse --path simulations/upgrades/restart.path --roll-brokers "$jars" --seeds 1
 [ -n "${KRAFTSIM_LONG:-}" ] || exit 0
 
@@ -76,8 +78,7 @@ if [ -z "${KRAFTSIM_OVERNIGHT:-}" ]; then
     mapfile -t scenarios < <(git ls-files 'simulations/*.scenario' | grep -vFf tests/scenarios/long-scenarios.txt)
 fi
 expect 2 kraftsim run "${scenarios[@]}" "${bound[@]}" --json
-# On jars, a start on a full disk exits before it empties the log: see docs/limits.md.
 json '
 failed = [run["file"] for run in out["scenarios"] if not run["passed"]]
-assert failed == ["simulations/museum/KAFKA-21629.scenario"], failed'
+assert failed == [], failed'
 json "assert out['unreadable'] == $(grep -c '^error: this scenario cannot run on real nodes' "$work/err")"

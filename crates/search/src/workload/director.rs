@@ -239,6 +239,16 @@ impl Director {
         self.script.push(Command::Action(action).at(run.now()));
     }
 
+    /// Schedules a later attempt if a fault keeps real Kafka jars from this start now, as a full disk does.
+    pub(crate) fn postpones_start(&mut self, run: &mut Run, id: NodeId, start: &Action) -> bool {
+        let needs_model = run.needs_model(start).is_some();
+        if needs_model {
+            run.observer_mut().skip(invariants::Skip::RealFault);
+            self.start_at(run.now() + Time::from_millis(500), id);
+        }
+        needs_model
+    }
+
     /// Performs an action, which the caller records.
     pub(crate) fn apply(&mut self, run: &mut Run, action: &Action) {
         let result = run.perform(action, &(0..0));
@@ -361,8 +371,10 @@ impl Agent for Director {
             Task::Start(id) => {
                 self.pending_starts.remove(&id);
                 if !self.restart_disabled.contains(&id) && !run.is_up(id) {
-                    let start = ProcessAction::Start(Nodes::single(id), self.release_of(id));
-                    self.perform(run, Action::Process(start));
+                    let start = ProcessAction::Start(Nodes::single(id), self.release_of(id)).into();
+                    if !self.postpones_start(run, id, &start) {
+                        self.perform(run, start);
+                    }
                 }
             }
             Task::Fault => {

@@ -38,7 +38,10 @@ impl Cluster {
     /// Starts a node, which the director restarts on this release from now on.
     pub fn start(&mut self, id: NodeId, release: Release) {
         self.director.supervise(id, release);
-        self.perform(ProcessAction::Start(Nodes::single(id), Some(release)));
+        let start = ProcessAction::Start(Nodes::single(id), Some(release)).into();
+        if !self.director.postpones_start(&mut self.run, id, &start) {
+            self.perform(start);
+        }
     }
 
     /// Shuts down these running nodes, and waits until they have exited. The caller keeps the director from restarting them.
