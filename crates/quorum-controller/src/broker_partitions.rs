@@ -30,7 +30,7 @@ records::digest_text! { TopicPartition { topic, partition } }
 const LEADER_FLAG: i32 = i32::MIN;
 
 /// Partition numbers, each possibly with [`LEADER_FLAG`].
-type Partitions = Arc<[i32]>;
+type Partitions = Arc<Vec<i32>>;
 
 /// The partitions of each broker, grouped by topic. Within a topic they are in the order of insertion.
 ///
@@ -169,9 +169,9 @@ impl BrokerPartitions {
     fn add(&mut self, broker: i32, tp: TopicPartition, flagged_partition: i32) {
         let new_table = || TimelineTable::new(Uuid::hash_code);
         let topics = self.by_broker.get_or_insert(broker, new_table);
-        let entries = topics.get(&tp.topic).map_or(&[][..], |entries| entries);
-        let entries: Partitions = entries.iter().copied().chain([flagged_partition]).collect();
-        topics.insert(tp.topic, entries);
+        topics.insert_changed(tp.topic, |entries| {
+            Arc::make_mut(entries).push(flagged_partition);
+        });
     }
 
     fn replace_entry(
@@ -185,8 +185,8 @@ impl BrokerPartitions {
         let topics = self.by_broker.get_mut(&broker).ok_or(missing)?;
         let entries = topics.get(&tp.topic).ok_or(missing)?;
         let replace = |&entry: &i32| if entry == old_entry { new_entry } else { entry };
-        let entries: Partitions = entries.iter().map(replace).collect();
-        topics.insert(tp.topic, entries);
+        let entries = entries.iter().map(replace).collect();
+        topics.insert(tp.topic, Arc::new(entries));
         Ok(())
     }
 

@@ -78,6 +78,17 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
         self.insert_with_seq(key, value, self.next_seq);
     }
 
+    /// Inserts the changed value of `key`, or the changed default value. It makes no copy of a value that no clone of the table shares.
+    pub(crate) fn insert_changed(&mut self, key: K, change: impl FnOnce(&mut V))
+    where
+        V: Default,
+    {
+        let entry = self.entries.get_mut(&self.hashed_key(key.clone()));
+        let mut value = entry.map_or_default(|entry| std::mem::take(&mut entry.value));
+        change(&mut value);
+        self.insert(key, value);
+    }
+
     fn insert_with_seq(&mut self, key: K, value: V, value_seq: u64) {
         self.slot_bits = slot_bits_for_insertion(self.slot_bits, self.entries.len());
         let hashed_key = self.hashed_key(key);
