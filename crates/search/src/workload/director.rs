@@ -3,7 +3,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use determinism::{Fingerprint, Rng, Time};
 use engine::run::{Agent, Run};
 use invariants::ExitJustification;
-use node::Termination;
+use node::{ExitReason, Termination};
 use records::NodeId;
 use releases::Release;
 use scenario::action::{ClockChange, MachineAction, NetworkAction, Nodes, ProcessAction};
@@ -15,6 +15,9 @@ use crate::workload::administration::{AdminAction, Administration};
 use crate::workload::clients::Clients;
 use crate::workload::fault_effects::FaultEffects;
 use crate::workload::faults::Faults;
+
+/// How long a process in a crash loop stays down. Each start replays the whole log, which can have thousands of partitions.
+const CRASH_LOOP_DELAY: Time = Time::from_secs(20);
 
 #[derive(Clone, Debug)]
 enum Task {
@@ -326,7 +329,7 @@ impl Director {
             self.schedule(now + after, Task::FaultOn(id));
         }
         if is_down && !self.restart_disabled.contains(&id) && !self.pending_starts.contains(&id) {
-            let delay = self.next_restart_delay();
+            let delay = self.next_restart_delay(run, machine);
             self.start_at(now + delay, id);
         }
     }
@@ -347,13 +350,25 @@ impl Director {
         }
     }
 
-    fn next_restart_delay(&mut self) -> Time {
+    fn next_restart_delay(&mut self, run: &Run, machine: &Machine) -> Time {
         if self.faults.is_some() {
             self.restart_rng.millis(50..3_000)
+        } else if is_in_crash_loop(run, machine) {
+            CRASH_LOOP_DELAY
         } else {
             self.restart_delay
         }
     }
+}
+
+/// Whether the node keeps exiting at a record that it cannot apply.
+fn is_in_crash_loop(run: &Run, machine: &Machine) -> bool {
+    let exits = run.observer().invariants().process_exits().iter();
+    let replay_exits = exits.filter(|exit| {
+        exit.violation.node == Some(machine.id())
+            && exit.violation.breach.exit_reason() == Some(ExitReason::Replay)
+    });
+    machine.exit_reason() == Some(ExitReason::Replay) && replay_exits.count() > 3
 }
 
 impl Agent for Director {
@@ -404,5 +419,37 @@ impl Agent for Director {
             self.check_node(run, id);
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use scenario::action::QuorumKind;
+
+    use super::*;
+    use crate::workload::ClusterShape;
+
+    #[test]
+    fn a_node_that_cannot_replay_its_log_is_restarted_rarely() {
+        let mut shape = ClusterShape::plain(1, QuorumKind::Static, 1);
+        shape.nodes = vec![Release::V4_1_2.rules()];
+        let mut cluster = shape.cluster();
+        cluster.start_all();
+        // These lines cause KAFKA-19497.
+        for line in [
+            "register-broker 101",
+            "broker-heartbeat 101",
+            "create-topic orders partitions 1",
+            "delete-topic orders",
+            "alter-config cluster set min.insync.replicas 2",
+            "crash 1",
+        ] {
+            cluster.run_for(Time::from_secs(1));
+            cluster.command(line);
+        }
+        cluster.run_for(Time::from_secs(60));
+        let machine = cluster.machine(NodeId(1));
+        assert_eq!(machine.exit_reason(), Some(ExitReason::Replay));
+        assert_eq!(machine.starts(), 7);
     }
 }
