@@ -56,6 +56,7 @@ for shard in 1 2; do
 done
 expect 1 "$frame" merge ./*.shard --jars "$patched" --baseline "$JARS_4_4_0" --jobs 1 --no-failures --json
 expect 1 "introduced: $signature" explore --from 4.3.1 --to "jars:$patched" --voters 1 --seeds 1..3 --jobs 1 --effort 1 --baseline "$JARS_4_4_0"
+grep -q "seen .*Kafka logs" out
 
 # Published releases log this exception too, when a simulated disk fails.
 sed -i 's/new IllegalStateException/new java.io.IOException/' ScramPublisher.java

@@ -173,7 +173,12 @@ impl FailedPath {
             (self.seed_count, self.replay.seed),
         );
         let (description, problem) = (&self.replay.description, &mut failure.problem);
-        if violation.is_some() {
+        // A logged fault is no violation, so the path's own description does not mention it.
+        let logged_fault = summary.logged_faults.get(&self.signature);
+        if let Some(fault) = logged_fault {
+            problem.event.clone_from(&fault.violation.what);
+        }
+        if violation.is_some() || logged_fault.is_some() {
             let steps = match &self.steps[..] {
                 [] => "only the first start, before any upgrade".to_owned(),
                 steps => steps.join("; "),
