@@ -103,11 +103,11 @@ fn write_checksum(path: &Path) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-pub(super) fn run() -> TaskResult {
+pub(super) fn run(out: &Path) -> TaskResult {
     let target_dir =
         std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| "target".into(), PathBuf::from);
     let (target_dir, host) = (root().join(target_dir), rustc_print("host-tuple")?);
-    let dist = target_dir.join("dist");
+    let dist = target_dir.join(out);
     let program = format!("kraftsim{}", std::env::consts::EXE_SUFFIX);
     let kraftsim = |args: &[&str]| stdout_of(Command::new(dist.join(&program)).args(args));
     let built_program = target_dir.join(&host).join("dist").join(&program);

@@ -33,8 +33,12 @@ enum Task {
     KnownBugs(known_bugs::Args),
     Mutants(mutants::Args),
     Seeds(seeds::Args),
-    /// Builds the static program with the in-page simulator in target/dist, an archive with completions and manual pages, and checksums
-    Dist,
+    /// Builds the static program with the in-page simulator, an archive with completions and manual pages, and checksums
+    Dist {
+        /// The folder for them, inside Cargo's target directory
+        #[arg(long, default_value = "dist")]
+        out: std::path::PathBuf,
+    },
 }
 
 pub fn main() -> ExitCode {
@@ -47,7 +51,7 @@ pub fn main() -> ExitCode {
         Task::KnownBugs(args) => known_bugs::run(args),
         Task::Mutants(args) => mutants::run(&args),
         Task::Seeds(args) => seeds::run(&args),
-        Task::Dist => dist::run(),
+        Task::Dist { out } => dist::run(&out),
     })
 }
 
