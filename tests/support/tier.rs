@@ -1,5 +1,7 @@
 //! Selects the size of a test by its tier. `crates/kraftsim/tests/it` shares this file.
 
+use std::ops::Mul;
+
 /// Whether this is the default tier. Its few cases cannot meet a test's demands on coverage, or reproduce a generated page.
 pub const IS_DEFAULT: bool = !cfg!(feature = "full-tests");
 
@@ -20,6 +22,11 @@ pub fn overnight<T>(usual: T, whole: T) -> T {
         None => usual,
         Some(_) => whole,
     }
+}
+
+/// The number of generated cases: `default`, `full`, three times that in the long tier, and `whole` overnight.
+pub fn scaled<T: Copy + From<u8> + Mul<Output = T>>(default: T, full: T, whole: T) -> T {
+    by_tier(default, full, overnight(full * T::from(3), whole))
 }
 
 /// Returns at most `count` evenly spaced items in the default tier, and all of them in the others.

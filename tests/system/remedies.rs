@@ -111,7 +111,7 @@ fn every_workaround_that_is_tried_helps_in_some_random_runs() {
 
 #[test]
 fn paths_that_follow_the_checklist_hit_no_bug_that_it_avoids() {
-    let count = tier::by_tier(20, 20, tier::overnight(60, 1_000));
+    let count = tier::scaled(20, 20, 1_000);
     let precautions = Precaution::ALL.map(|(precaution, _)| precaution);
     for from in [V3_9_2, V4_3_1] {
         let generator = Generator::new([from], [V4_4_0]).latest();

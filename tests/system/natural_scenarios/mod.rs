@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use engine::playback::Options;
 use kraftsim_tests::cli::run_cli;
-use kraftsim_tests::tier::{by_tier, overnight};
+use kraftsim_tests::tier::{by_tier, scaled};
 use releases::{KNOWN_BUGS, KnownBug};
 use scenario::parse;
 use search::{InputFiles, Sweep, SweepOutcome, SweepPoint};
@@ -14,7 +14,7 @@ use search::{InputFiles, Sweep, SweepOutcome, SweepPoint};
 use crate::support::Workdir;
 
 fn seeds() -> std::ops::Range<u64> {
-    0..by_tier(1, 4, overnight(12, 80))
+    0..scaled(1, 4, 80)
 }
 
 fn known_bugs() -> impl Iterator<Item = &'static str> {

@@ -40,7 +40,7 @@ impl StoredHazard {
                 } else {
                     generator
                 },
-                found_by: found_by.parse().ok(),
+                found_by: (found_by != "-").then(|| found_by.parse().unwrap()),
                 seed: seed.parse().unwrap(),
                 text,
             }
@@ -86,7 +86,8 @@ fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
         .iter()
         .filter(|mutant| needs_upgrade(**mutant) && **mutant != MISSED_BY_PATHS);
     // The lower tiers replay a stored scenario of each mutant, and search only for the first.
-    for mutant in mutants.step_by(tier::by_tier(usize::MAX, usize::MAX, tier::overnight(3, 1))) {
+    let mutants = mutants.step_by(tier::overnight(3, 1));
+    for mutant in mutants.take(tier::by_tier(1, 1, usize::MAX)) {
         let checker = baseline_checker.clone().with_bug(mutant.name());
         let generator = match mutant {
             // Few other pairs let the new release bootstrap from a legacy file.

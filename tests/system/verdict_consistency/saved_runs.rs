@@ -6,7 +6,7 @@ use kraftsim::judge::{AcceptedBugs, Judgement};
 use kraftsim::property::{Checker, Generator};
 use kraftsim_tests::bug_search::exploration;
 use kraftsim_tests::cli::run_line;
-use kraftsim_tests::tier::{by_tier, overnight};
+use kraftsim_tests::tier::{by_tier, overnight, scaled};
 use rayon::prelude::*;
 use serde_json::Value;
 
@@ -36,36 +36,32 @@ fn a_seed_has_the_hash_the_violations_and_the_causes_of_its_scenario() {
         .iter()
         .flat_map(|(profile, slots)| vec![profile.name(); *slots]);
     let profiles: Vec<_> = profiles.collect();
-    let hits = (1..=by_tier(2, 20, overnight(60, 2_000)))
-        .into_par_iter()
-        .filter(|seed| {
-            let release = [Release::V4_4_0, Release::V4_2_1][*seed as usize % 2];
-            let profile = profiles[*seed as usize * 37 % profiles.len()];
-            let outcome = exploration(profile, &[release], BugOverrides::default()).run_seed(*seed);
-            let verdict = outcome.verdict(AcceptedBugs::NONE);
-            assert_same_as_saved(&verdict, outcome.hash, &outcome.scenario().to_string());
-            !verdict.passed()
-        });
-    assert!(hits.count() >= by_tier(0, 2, overnight(6, 100)));
+    let hits = (1..=scaled(2, 20, 2_000)).into_par_iter().filter(|seed| {
+        let release = [Release::V4_4_0, Release::V4_2_1][*seed as usize % 2];
+        let profile = profiles[*seed as usize * 37 % profiles.len()];
+        let outcome = exploration(profile, &[release], BugOverrides::default()).run_seed(*seed);
+        let verdict = outcome.verdict(AcceptedBugs::NONE);
+        assert_same_as_saved(&verdict, outcome.hash, &outcome.scenario().to_string());
+        !verdict.passed()
+    });
+    assert!(hits.count() >= scaled(0, 2, 100));
 }
 
 #[test]
 fn a_path_has_the_hash_the_violations_and_the_causes_of_its_scenario() {
     let generator = Generator::new([Release::V3_9_2], [Release::V4_4_0]);
-    let hits = (1..=by_tier(1, 16, overnight(48, 500)))
-        .into_par_iter()
-        .filter(|seed| {
-            let verdict = Checker::strict()
-                .verdict(&generator.generate(*seed).unwrap())
-                .unwrap();
-            assert_same_as_saved(
-                &verdict.judgement,
-                verdict.hash,
-                &verdict.scenario().to_string(),
-            );
-            !verdict.judgement.passed()
-        });
-    assert!(hits.count() >= by_tier(0, 2, overnight(6, 100)));
+    let hits = (1..=scaled(1, 16, 500)).into_par_iter().filter(|seed| {
+        let verdict = Checker::strict()
+            .verdict(&generator.generate(*seed).unwrap())
+            .unwrap();
+        assert_same_as_saved(
+            &verdict.judgement,
+            verdict.hash,
+            &verdict.scenario().to_string(),
+        );
+        !verdict.judgement.passed()
+    });
+    assert!(hits.count() >= scaled(0, 2, 100));
 }
 
 /// The status and the JSON keys that every command has.

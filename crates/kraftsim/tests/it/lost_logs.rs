@@ -125,7 +125,7 @@ fn simulate_loss(
 #[test]
 fn the_manual_lists_the_worst_impact_for_every_subset() {
     let manual = repo_file("docs/findings/README.md");
-    let seed_count = crate::tier::by_tier(1, 1, crate::tier::overnight(3, 10));
+    let seed_count = crate::tier::scaled(1, 1, 10);
     let releases = [
         Release::V4_4_0,
         load_rule_set("after-commit"),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::tier::{by_tier, overnight, sample};
+use crate::tier::{by_tier, sample, scaled};
 use determinism::{Rng, Time};
 use engine::playback::{Session, no_files};
 use engine::run::Run;
@@ -35,7 +35,7 @@ const MINUTE: Time = Time::from_secs(60);
 
 /// Runs of every profile without a violation, with the known bugs fixed.
 fn runs() -> impl Iterator<Item = (String, SeedOutcome)> {
-    let count = by_tier(1, 4, overnight(12, 60));
+    let count = scaled(1, 4, 60);
     let cases = (1..=count).flat_map(|seed| PROFILES.map(|profile| (seed, profile)));
     sample(2, cases).into_iter().filter_map(|(seed, profile)| {
         let releases = RELEASES[seed as usize % RELEASES.len()];

@@ -9,7 +9,7 @@ const LOG: &str = "__cluster_metadata-0";
 
 #[test]
 fn a_log_that_has_lost_records_is_damaged() {
-    for seed in 0..tier::by_tier(3, 20, tier::overnight(60, 200)) {
+    for seed in 0..tier::scaled(3, 20, 200) {
         let mut rng = Rng::from_seed(seed);
         let release = rng.pick(&["3.9.2", "4.3.1", "4.4.0"]).unwrap();
         let end = rng.pick(&["stop", "crash"]).unwrap();

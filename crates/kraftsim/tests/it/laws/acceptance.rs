@@ -4,7 +4,7 @@ use determinism::Rng;
 use kraftsim::judge::RunResult;
 use kraftsim::{Cluster, Error};
 
-use crate::tier::{by_tier, overnight};
+use crate::tier::scaled;
 use crate::workdir::{Workdir, assert_contains, repo_file, strings_at};
 
 const HEADER: &str = "controllers 1 2 3\nbrokers 11\n";
@@ -77,7 +77,7 @@ impl Case {
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_second_bug_with_the_same_symptom_is_named_however_the_first_is_excused() {
-    for seed in 0..by_tier(1, 4, overnight(12, 40)) {
+    for seed in 0..scaled(1, 4, 40) {
         let case = Case::new(seed, false);
         let [first, second] = case.bugs;
         let (accept, expect) = (format!("accept {first}"), "expect violation SNAP-3");
@@ -107,7 +107,7 @@ fn a_second_bug_with_the_same_symptom_is_named_however_the_first_is_excused() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn searches_and_clusters_name_the_second_bug_too() {
-    for seed in 0..by_tier(0, 2, overnight(6, 10)) {
+    for seed in 0..scaled(0, 2, 10) {
         let case = Case::new(seed, false);
         let [first, second] = case.bugs;
         let text = case.text(["", "", "run 10ms"]);
@@ -142,7 +142,7 @@ fn searches_and_clusters_name_the_second_bug_too() {
 
 #[test]
 fn each_cause_needs_one_line_and_no_more() {
-    for seed in 0..by_tier(1, 4, overnight(12, 40)) {
+    for seed in 0..scaled(1, 4, 40) {
         let expect = "expect violation SNAP-3";
         for text in [
             Case::new(seed, true).text(["", expect, ""]),
@@ -173,7 +173,7 @@ fn a_line_that_names_a_bug_is_not_met_by_an_accepted_one() {
 
 #[test]
 fn every_lost_bootstrap_user_is_named() {
-    for seed in 0..by_tier(1, 6, overnight(18, 40)) {
+    for seed in 0..scaled(1, 6, 40) {
         let mut rng = Rng::from_seed(seed);
         let users: Vec<_> = (0..rng.range(2, 6))
             .map(|_| format!("u{}", rng.next_u64()))

@@ -3,7 +3,7 @@
 use determinism::Rng;
 
 use super::new_cluster::new_cluster;
-use crate::tier::{by_tier, overnight};
+use crate::tier::scaled;
 use crate::workdir::{CLUSTER_ID, Workdir, kept_nodes};
 
 /// Checks that the command succeeds only if both problems are accepted.
@@ -17,7 +17,7 @@ fn check_both_needed(dir: &Workdir, line: &str, [first, second]: [&str; 2]) {
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_node_that_is_down_hides_no_step_without_effect() {
-    for case in 0..by_tier(1, 4, overnight(12, 40)) {
+    for case in 0..scaled(1, 4, 40) {
         let mut ids = [1, 2, 3, 4, 5];
         let (dir, cluster) = new_cluster(&ids, &[]);
         Rng::from_seed(case).shuffle(&mut ids);

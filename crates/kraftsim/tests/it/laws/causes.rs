@@ -3,7 +3,7 @@
 use determinism::Rng;
 
 use crate::common::unwrapped;
-use crate::tier::{by_tier, overnight};
+use crate::tier::scaled;
 use crate::workdir::{STABLE_QUORUM, Workdir, assert_contains, list};
 
 /// The output of `run` for a scenario that must fail. Semicolons separate its lines.
@@ -49,7 +49,7 @@ fn exit_of(node: u8) -> String {
 #[test]
 #[cfg(feature = "full-tests")]
 fn no_obstacle_is_blamed_for_a_condition_that_fails_without_it() {
-    for seed in 0..by_tier(6, 48, overnight(144, 400)) {
+    for seed in 0..scaled(6, 48, 400) {
         let rng = &mut Rng::from_seed(seed);
         let ([up, a, b], start) = quorum(rng);
         let obstacles = [
@@ -82,7 +82,7 @@ fn no_obstacle_is_blamed_for_a_condition_that_fails_without_it() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn of_several_obstacles_the_one_that_the_condition_needs_is_named() {
-    for seed in 0..by_tier(4, 24, overnight(72, 200)) {
+    for seed in 0..scaled(4, 24, 200) {
         let rng = &mut Rng::from_seed(seed);
         let ([_, a, b], start) = quorum(rng);
         let verb = rng.pick(&["stop", "crash"]).unwrap();
@@ -177,7 +177,7 @@ fn a_rehearsal_names_a_full_disk_and_counts_the_voters() {
 
 #[test]
 fn a_trial_of_one_minute_claims_no_more() {
-    for seed in 0..by_tier(1, 4, overnight(12, 20)) {
+    for seed in 0..scaled(1, 4, 20) {
         // An idle leader appends a record every 500 ms, so each of these offsets is reached, but only after more than a minute.
         let offset = Rng::from_seed(seed).range(160, 240);
         let wait = format!(
@@ -194,7 +194,7 @@ fn a_trial_of_one_minute_claims_no_more() {
 
 #[test]
 fn a_dynamic_quorum_cannot_go_back_whatever_the_voters_setting_is() {
-    for seed in 0..by_tier(2, 12, overnight(36, 60)) {
+    for seed in 0..scaled(2, 12, 60) {
         let rng = &mut Rng::from_seed(seed);
         let from = rng.pick(&["3.9.2", "4.0.2", "4.2.0"]).unwrap();
         let to = rng.pick(&["3.7.2", "3.8.1"]).unwrap();

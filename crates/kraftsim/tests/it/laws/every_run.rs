@@ -2,7 +2,7 @@
 
 use determinism::Rng;
 
-use crate::tier::{by_tier, overnight};
+use crate::tier::scaled;
 use crate::workdir::{Workdir, assert_contains};
 
 /// It damages snapshots. These paths write none, unless their operator takes the precaution against `first-level-too-old`.
@@ -24,7 +24,7 @@ fn search(seed: u64) -> String {
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_failure_of_the_retry_fails_the_search() {
-    for seed in 0..by_tier(1, 4, overnight(12, 40)) {
+    for seed in 0..scaled(1, 4, 40) {
         let (dir, search) = (Workdir::new(), search(seed));
         dir.expect(
             &format!("{search} --accept all"),
@@ -43,7 +43,7 @@ fn a_failure_of_the_retry_fails_the_search() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn the_failure_of_a_retry_can_be_repeated() {
-    for seed in 0..by_tier(0, 2, overnight(6, 10)) {
+    for seed in 0..scaled(0, 2, 10) {
         let dir = Workdir::new();
         let search = format!("{} {MUTANT} --accept all", search(seed));
         let output = dir.expect(&search, 1, &["SNAP-3", "take the precautions"]);

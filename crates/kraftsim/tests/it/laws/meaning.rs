@@ -4,7 +4,7 @@ use determinism::Rng;
 use kraftsim::Cluster;
 
 use crate::common::unwrapped;
-use crate::tier::{by_tier, overnight};
+use crate::tier::{by_tier, scaled};
 use crate::workdir::{PROPERTIES, Workdir, assert_contains, column};
 
 const ONE: &str = "environment ideal;controllers 1;format all;start all;run until stable";
@@ -47,7 +47,7 @@ pub(super) fn expect(dir: &Workdir, command: &str, status: i32, text: &str) -> S
 
 #[test]
 fn a_word_that_looks_like_a_parameter_is_one_or_is_refused() {
-    for seed in 0..by_tier(6, 40, overnight(120, 400)) {
+    for seed in 0..scaled(6, 40, 400) {
         let rng = &mut Rng::from_seed(seed);
         let name = pick(rng, &["user", "the-name", "n_2"]);
         let word = pick(rng, &["$N", "${N}", "app-$N", "app$N", "${N}-x"]).replace('N', name);
@@ -136,7 +136,7 @@ fn migration_keeps_the_line_endings() {
 
 #[test]
 fn no_error_shows_a_part_of_a_secret() {
-    for seed in 0..by_tier(8, 60, overnight(180, 600)) {
+    for seed in 0..scaled(8, 60, 600) {
         let rng = &mut Rng::from_seed(seed);
         let value = pick(
             rng,
@@ -173,7 +173,7 @@ fn no_error_shows_a_part_of_a_secret() {
 
 #[test]
 fn a_declaration_without_effect_does_not_pass() {
-    for seed in 0..by_tier(1, 6, overnight(18, 60)) {
+    for seed in 0..scaled(1, 6, 60) {
         let rng = &mut Rng::from_seed(seed);
         let (time, [a, b]) = (rng.range(1, 50), pick(rng, &[["a", "b"], ["b", "a"]]));
         let zones = "zone a 1;zone b 2 3";
@@ -260,7 +260,7 @@ const FAULTS: [[&str; 3]; 3] = [
 
 #[test]
 fn a_follower_that_has_become_another_node_is_refused() {
-    for seed in 0..by_tier(4, 40, overnight(120, 400)) {
+    for seed in 0..scaled(4, 40, 400) {
         let rng = &mut Rng::from_seed(seed);
         let [fault, check, end] = pick(rng, &FAULTS);
         let later = pick(
@@ -330,7 +330,7 @@ fn the_output_says_that_another_role_has_moved() {
 
 #[test]
 fn a_name_means_what_the_id_of_its_node_means() {
-    for seed in 0..by_tier(2, 20, overnight(60, 200)) {
+    for seed in 0..scaled(2, 20, 200) {
         let rng = &mut Rng::from_seed(seed);
         let leader = rng.range(1, 4);
         let (role, id) = pick(

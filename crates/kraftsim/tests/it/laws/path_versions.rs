@@ -3,7 +3,7 @@
 use determinism::Rng;
 
 use super::new_cluster::new_cluster;
-use crate::tier::{by_tier, overnight};
+use crate::tier::scaled;
 use crate::workdir::list;
 
 const REHEARSE: &str = "rehearse --path a.path --seeds 1 --jobs 1";
@@ -21,7 +21,7 @@ const DIFFERENT: [&str; 3] = ["crash 1 2", "crash 1\ncrash 3", "wipe 2\ncrash 3"
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_path_without_a_version_has_a_verdict_only_if_it_has_one_meaning() {
-    for case in 0..by_tier(2, 12, overnight(36, 96)) {
+    for case in 0..scaled(2, 12, 96) {
         let mut rng = Rng::from_seed(case as u64);
         let (dir, cluster) = new_cluster(&[1, 2, 3], &[]);
         let same = format!("# A runbook\n{cluster}{}\n", rng.pick(&SAME).unwrap());

@@ -9,7 +9,7 @@ use kraftsim::Release;
 use kraftsim::rehearsal::{Request, Requirement, rehearse};
 
 use super::new_cluster::new_cluster;
-use crate::tier::{by_tier, overnight};
+use crate::tier::{by_tier, scaled};
 use crate::workdir::{Workdir, has_kind};
 
 const VOTERS: [i32; 3] = [1, 2, 3];
@@ -62,7 +62,7 @@ fn status_of(dir: &Workdir, path: &str, options: &str) -> i32 {
 
 #[test]
 fn the_quorum_is_required_at_every_moment() {
-    for case in 0..by_tier(8, 48, overnight(144, 480)) {
+    for case in 0..scaled(8, 48, 480) {
         let mut rng = Rng::from_seed(case as u64);
         let count = if case % 8 < 4 { 2 + rng.below(2) } else { 1 };
         // A step fails anyway if one disk is too slow to follow, so the control has a faster one.
@@ -75,7 +75,7 @@ fn the_quorum_is_required_at_every_moment() {
 
 #[test]
 fn partitions_are_required_at_every_moment() {
-    for case in 0..by_tier(4, 36, overnight(108, 360)) {
+    for case in 0..scaled(4, 36, 360) {
         let mut rng = Rng::from_seed(case as u64);
         let count = if case % 6 < 3 { 2 + rng.below(2) } else { 1 };
         let mut steps = fault(&mut rng, FAULTS[case % 3], BROKERS, count as usize);
@@ -124,7 +124,7 @@ fn a_fault_that_changes_nothing_fails_unless_it_is_a_control() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_pause_with_a_length_lasts_into_the_next_steps() {
-    for case in 0..by_tier(1, 8, overnight(24, 48)) {
+    for case in 0..scaled(1, 8, 48) {
         let rng = &mut Rng::from_seed(case as u64);
         let mut nodes = VOTERS;
         rng.shuffle(&mut nodes);

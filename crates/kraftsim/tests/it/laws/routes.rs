@@ -9,7 +9,7 @@ use kraftsim::rehearsal::{Request, rehearse};
 use serde_json::Value;
 
 use crate::common::unwrapped;
-use crate::tier::{by_tier, overnight};
+use crate::tier::scaled;
 use crate::workdir::{PROGRAM, PROPERTIES, Workdir, assert_contains};
 
 const START: &str = "controllers 1\nformat all\nstart all\nrun until stable\n";
@@ -58,7 +58,7 @@ fn after_success() -> (Workdir, [(&'static str, String); 3]) {
 #[test]
 fn every_form_has_the_error_and_no_earlier_result_remains() {
     let (dir, earlier) = after_success();
-    for seed in 0..by_tier(1, 4, overnight(12, 30)) {
+    for seed in 0..scaled(1, 4, 30) {
         let rng = &mut Rng::from_seed(seed);
         let word = format!("wrong{}", rng.below(1000));
         dir.write("typo.scenario", format!("version 5\n{START}{word} all\n"));
@@ -120,7 +120,7 @@ fn every_form_has_the_error_and_no_earlier_result_remains() {
 #[test]
 fn a_syntax_error_has_its_position_in_every_form() {
     let dir = Workdir::with_scenario(&format!("version 5\n{START}"));
-    for seed in 0..by_tier(1, 4, overnight(12, 30)) {
+    for seed in 0..scaled(1, 4, 30) {
         let blank_lines = Rng::from_seed(seed).below(9);
         let gap = "\n".repeat(blank_lines as usize);
         dir.write("typo.scenario", format!("version 5\n{gap}formt all\n"));
@@ -245,7 +245,7 @@ fn ending(seed: u64) -> (String, &'static str, &'static str) {
 #[test]
 #[cfg(feature = "full-tests")]
 fn run_sweep_and_exhaust_agree_on_the_run_without_faults() {
-    for seed in 0..by_tier(6, 18, overnight(54, 120)) {
+    for seed in 0..scaled(6, 18, 120) {
         let (lines, options, result) = ending(seed);
         let text = format!("version 5\nseed {seed}\n{START}{lines}");
         let (dir, last) = (Workdir::with_scenario(&text), text.lines().count());
@@ -275,7 +275,7 @@ fn run_sweep_and_exhaust_agree_on_the_run_without_faults() {
 #[cfg(feature = "full-tests")]
 fn an_option_a_line_a_parameter_and_the_library_agree() {
     let body = format!("{START}{}\nrun until stable\n", LOSS.join("\n"));
-    for seed in 0..by_tier(3, 12, overnight(36, 60)) {
+    for seed in 0..scaled(3, 12, 60) {
         let number = Rng::from_seed(seed).range(2, 1000).to_string();
         let (option, verb, value, result, status) = match seed % 3 {
             0 => ("--accept", "accept", "LOST-SCRAM-USERS", "known-bug", 0),
@@ -308,7 +308,7 @@ fn an_option_a_line_a_parameter_and_the_library_agree() {
 #[test]
 #[cfg(feature = "full-tests")]
 fn the_options_a_path_file_and_the_library_agree() {
-    for seed in 0..by_tier(3, 6, overnight(18, 30)) {
+    for seed in 0..scaled(3, 6, 30) {
         let rng = &mut Rng::from_seed(seed);
         let release = *rng.pick(&[Release::V4_3_1, Release::V4_4_0]).unwrap();
         let (steps, accept, status) = match seed % 3 {

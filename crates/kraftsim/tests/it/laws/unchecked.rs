@@ -3,7 +3,7 @@
 use determinism::Rng;
 use itertools::Itertools as _;
 
-use crate::tier::{by_tier, overnight};
+use crate::tier::{by_tier, overnight, scaled};
 use crate::workdir::Workdir;
 
 /// Asserts that `run`, the library and, in the larger tiers, `sweep` give this status, and that the program prints `part`.
@@ -28,7 +28,7 @@ fn assert_status(text: &str, status: i32, part: &str) {
 
 #[test]
 fn a_certain_loss_is_judged_without_a_leader() {
-    for seed in 0..by_tier(2, 12, overnight(36, 100)) {
+    for seed in 0..scaled(2, 12, 100) {
         let mut rng = Rng::from_seed(seed);
         let mut nodes: Vec<u64> = (1..=*rng.pick(&[3, 5]).unwrap()).collect();
         let all = nodes.iter().join(" ");
@@ -63,7 +63,7 @@ fn erasing_every_disk_after_a_confirmed_change_has_no_verdict_without_a_start() 
 
 #[test]
 fn the_verdict_does_not_depend_on_when_in_a_start_the_scenario_ends() {
-    for seed in 0..by_tier(2, 16, overnight(48, 100)) {
+    for seed in 0..scaled(2, 16, 100) {
         let mut rng = Rng::from_seed(seed);
         let environment = rng.pick(&["lan", "ideal"]).unwrap();
         // 4.x cannot replay the record of the first of these levels.

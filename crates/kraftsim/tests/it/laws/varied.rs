@@ -3,7 +3,7 @@
 use determinism::Rng;
 
 use super::meaning::{expect, pick, scenario, with_path};
-use crate::tier::{by_tier, overnight};
+use crate::tier::scaled;
 use crate::workdir::{Workdir, column};
 
 const START: &str = "start all;run until stable";
@@ -12,7 +12,7 @@ const SEARCHES: [&str; 3] = ["run", "run --seeds 2", "sweep --only crashes --acc
 
 #[test]
 fn a_value_that_ran_nowhere_has_no_verdict() {
-    for seed in 0..by_tier(3, 20, overnight(60, 200)) {
+    for seed in 0..scaled(3, 20, 200) {
         let rng = &mut Rng::from_seed(seed);
         let mut values = [pick(rng, &["3.7-IV9", "9.9", "4.0-IV7"]), "3.9-IV0"];
         let reason = format!("was checked about level={}", values[0]);
@@ -67,7 +67,7 @@ const WITHOUT_EFFECT: [[&str; 2]; 3] = [
 #[test]
 #[cfg(feature = "full-tests")]
 fn a_change_without_effect_has_no_verdict_wherever_it_is_named() {
-    for seed in 0..by_tier(3, 18, overnight(54, 90)) {
+    for seed in 0..scaled(3, 18, 90) {
         let rng = &mut Rng::from_seed(seed);
         let [line, change] = WITHOUT_EFFECT[seed as usize % WITHOUT_EFFECT.len()];
         let lines = format!(
