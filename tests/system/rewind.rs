@@ -1,7 +1,8 @@
 //! Tests that rewinding a run restores the same state that a forward run reaches at that event.
 
 use determinism::Time;
-use engine::playback::{History, Session};
+use engine::playback::Sim;
+use engine::run::Echo;
 use scenario::parse;
 
 const HEADER: &str = "controllers 1 2 3 4 5\nrandom delays\n";
@@ -12,7 +13,7 @@ const START_AND_CRASH: &str = "format all\nstart all\nrun 20s\ncrash leader\n";
 fn a_rewound_state_equals_the_state_of_a_forward_run() {
     let mut no_file_loader = |_: &str| Err(String::new());
     let scenario = parse(&format!("{HEADER}{START_AND_CRASH}run 5min\n")).unwrap();
-    let history = History::of(&scenario, &mut no_file_loader).unwrap();
+    let (history, _) = Sim::rewindable(&scenario, Echo::Masked, &mut no_file_loader).unwrap();
     let stops = history.stops(); // A stop is a command or event that the run can be rewound to.
     assert!(stops.len() > 10_000, "{} stops", stops.len());
     let after_crash = stops.partition_point(|stop| stop.at <= Time::from_secs(21));
@@ -20,9 +21,9 @@ fn a_rewound_state_equals_the_state_of_a_forward_run() {
     let states: Vec<_> = reverse_indexes.map(|index| history.state(index)).collect();
     assert!(states.len() > 10);
 
-    let mut forward = Session::begin(HEADER, &mut no_file_loader).unwrap();
-    forward.execute(START_AND_CRASH).unwrap();
-    let forward = forward.run_mut();
+    let mut forward = Sim::begin(HEADER).unwrap();
+    forward.enter(START_AND_CRASH, &mut no_file_loader).unwrap();
+    let forward = &mut forward.run;
     for rewound_state in states.iter().rev() {
         assert_ne!(forward.hash(), rewound_state.hash());
         let count = rewound_state.world().events();

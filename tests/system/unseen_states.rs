@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use engine::judge::Policy;
-use engine::playback::{Options, StopRule, Trial, run, run_until};
+use engine::playback::{Options, Sim, StopRule, run, run_until};
 use invariants::{Skip, Symptom};
 use kraftsim::Cluster;
 use kraftsim_tests::repository::{files, root};
@@ -108,7 +108,7 @@ fn count_cuts_with_findings(name: &str, text: &str) -> usize {
         };
         let (options, load) = (&Options::default(), &mut |_: &str| Err(String::new()));
         // A part of the header is no scenario yet.
-        let Ok(Trial {
+        let Ok(Sim {
             run: mut audited,
             is_complete: true,
             ..

@@ -5,8 +5,8 @@
 //! the cluster between events: it follows a scenario, or draws random faults. Afterwards, a [`Judgement`](judge::Judgement) weighs
 //! the violations and the failed expectations by a policy.
 //!
-//! [`playback::run_until`] executes a scenario with its [options](playback::Options) until a [stop rule](playback::StopRule) ends
-//! it.
+//! A [`Sim`](playback::Sim) executes the statements of a scenario on a run, and can be cloned between two of them.
+//! [`playback::run_until`] plays a whole scenario on one, until a [stop rule](playback::StopRule) ends it.
 //!
 //! Reading order: [`run`] (a world with its observer, and the only loop that advances time), [`observer`] (the journal of
 //! events), [`operator`] (rolls, requests and other operations), [`playback`] (executes a scenario and compares its output),
@@ -19,9 +19,7 @@ pub mod operator;
 pub mod playback;
 pub mod run;
 
-pub use playback::continued::{Continuation, PendingChecks, run_continued};
 pub use playback::convert::with_expected_violations;
-pub use playback::paused::PausedRun;
 pub use playback::supervisor::{InstantActivity, NodeActivity};
 pub use playback::violation_filter::ViolationFilter;
 pub use run::Measurements;

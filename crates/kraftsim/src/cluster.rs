@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use determinism::Time;
 use engine::observer::{EventData, JournalEntry, JournalEvent, ResponseCode};
-use engine::playback::{Files, Session};
+use engine::playback::Sim;
 use invariants::{CustomInvariant, Symptom};
 use records::NodeId;
 use releases::{Release, Rules};
@@ -58,7 +58,7 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(30);
 /// # Ok::<(), kraftsim::Problem>(())
 /// ```
 pub struct Cluster {
-    pub(crate) session: Session<'static, 'static>,
+    pub(crate) sim: Sim,
     read: RefCell<BTreeSet<ReadViolation>>,
 }
 
@@ -106,14 +106,8 @@ impl Cluster {
             ));
         }
         let header = format!("{}\n", declarations.trim_end());
-        // The session needs a `'static` file loader. This closure is zero-sized, so `Box::leak` wastes no memory.
-        let reject_load = |path: &str| -> Result<Files, String> {
-            Err(format!("{path}: only a scenario file can load"))
-        };
-        let reject_load = Box::leak(Box::new(reject_load));
-        let session = Session::begin(&header, reject_load)?;
         Ok(Cluster {
-            session,
+            sim: Sim::begin(&header)?,
             read: RefCell::default(),
         })
     }
@@ -126,7 +120,8 @@ impl Cluster {
     /// If a command cannot be parsed or executed, an expectation fails, a wait times out, or a condition that an earlier
     /// `never` command forbids becomes true. The error has the number of the line in `commands`.
     pub fn execute(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
-        let result = self.with_expectations(|session| session.execute(commands));
+        let mut reject_load = |path: &str| Err(format!("{path}: only a scenario file can load"));
+        let result = self.with_expectations(|sim| sim.enter(commands, &mut reject_load));
         result
             .and_then(|output| output)
             .map_err(|problem| problem.with_line(commands))
@@ -137,17 +132,17 @@ impl Cluster {
     /// # Errors
     /// If the release's name is already bound to other jars.
     pub fn bind(&mut self, release: Release) -> Result<(), Problem> {
-        self.session.run_mut().bind(release)
+        self.sim.run.bind(release)
     }
 
-    /// Runs `operation` on the session. The outer error reports invalid input, and the inner error an expectation that failed meanwhile.
+    /// Runs `operation` on the simulation. The outer error reports invalid input, and the inner error an expectation that failed meanwhile.
     fn with_expectations<T>(
         &mut self,
-        operation: impl FnOnce(&mut Session<'static, 'static>) -> Result<T, Problem>,
+        operation: impl FnOnce(&mut Sim) -> Result<T, Problem>,
     ) -> Result<Result<T, Problem>, Problem> {
-        let previous_count = self.session.failures().len();
-        let result = operation(&mut self.session)?;
-        let failure = self.session.failures().get(previous_count).cloned();
+        let previous_count = self.sim.failures().len();
+        let result = operation(&mut self.sim)?;
+        let failure = self.sim.failures().get(previous_count).cloned();
         Ok(failure.map_or(Ok(result), Err))
     }
 
@@ -157,7 +152,7 @@ impl Cluster {
     /// If there are no such nodes, or they are running.
     pub fn format(&mut self, nodes: &str, tool: Release) -> Result<Vec<String>, Problem> {
         self.bind(tool)?;
-        let voters = match self.session.run().spec().quorum {
+        let voters = match self.sim.run.spec().quorum {
             QuorumKind::Static => "",
             QuorumKind::Dynamic => " initial-controllers",
         };
@@ -251,7 +246,7 @@ impl Cluster {
         if self.try_run_until(condition, timeout)? {
             return Ok(true);
         }
-        let run = self.session.run();
+        let run = &self.sim.run;
         let has_crashed = |id| {
             run.world()
                 .machine(id)
@@ -286,33 +281,33 @@ impl Cluster {
     pub fn try_run_until(&mut self, condition: &str, timeout: Duration) -> Result<bool, Problem> {
         let condition = parse_condition(condition)?;
         let timeout = Time::from_micros(u64::try_from(timeout.as_micros()).unwrap_or(u64::MAX / 2));
-        self.with_expectations(|session| session.poll(&condition, timeout))?
+        self.with_expectations(|sim| sim.poll(&condition, timeout))?
     }
 
     // ── Queries ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
     /// The node whose controller is active, or `None` if no controller is active.
     pub fn active(&self) -> Option<NodeId> {
-        self.session.run().active()
+        self.sim.run.active()
     }
 
     /// The leader with the highest epoch, or `None` if no node is a leader.
     pub fn leader(&self) -> Option<NodeId> {
-        self.session.leader()
+        self.sim.run.leader()
     }
 
     pub fn nodes(&self) -> Vec<NodeId> {
-        self.session.run().spec().nodes()
+        self.sim.run.spec().nodes()
     }
 
     /// All events of the run, in order.
     pub fn journal(&self) -> &[JournalEntry] {
-        self.session.journal()
+        self.sim.run.observer().journal()
     }
 
     /// The commands and output so far, as a scenario file that `kraftsim run` can replay.
     pub fn scenario(&self) -> &str {
-        self.session.text()
+        self.sim.text()
     }
 
     // ── Custom invariants and rules ─────────────────────────────────────────────────────────────────────────────────
@@ -320,17 +315,17 @@ impl Cluster {
     /// Adds an invariant, which is checked from now on.
     pub fn must_hold(&mut self, invariant: impl CustomInvariant + 'static) {
         let id = invariant.id();
-        self.session.add_comment(&format!(
+        self.sim.add_comment(&format!(
             "From here on, a program checks its own invariant {id}. This file does not."
         ));
-        self.session.run_mut().add_invariant(Box::new(invariant));
+        self.sim.run.add_invariant(Box::new(invariant));
     }
 
     /// Models a proposed change to Kafka by editing the [`Rules`] (modelled behaviours) of processes that start from now on.
     /// [`Self::scenario`] does not contain the change.
     pub fn propose(&mut self, change: fn(&mut Rules)) {
-        self.session.add_comment("From here on, a program changes the rules. This file does not, so its output can differ.");
-        self.session.run_mut().change_rules(change);
+        self.sim.add_comment("From here on, a program changes the rules. This file does not, so its output can differ.");
+        self.sim.run.change_rules(change);
     }
 }
 

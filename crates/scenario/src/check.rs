@@ -96,7 +96,7 @@ fn check_outcome_prefix(statement: &Statement) -> CheckResult {
 }
 
 /// Validates a scenario incrementally.
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Checker {
     node_ids: Vec<NodeId>,
     has_controllers: bool,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::playback::{Options, StopRule, Trial};
+use engine::playback::{Options, Sim, StopRule};
 use engine::run::Run;
 use invariants::known_failures::{KnownFailure, Precondition};
 use invariants::{CheckSummary, ExitJustification, Skip};
@@ -24,7 +24,7 @@ fn parse_semicolon_separated(commands: &str) -> Scenario {
     scenario::parse(&text).expect(commands)
 }
 
-fn trial_of(scenario: &Scenario) -> Trial {
+fn trial_of(scenario: &Scenario) -> Sim {
     let (options, stop) = (Options::default(), StopRule::Stuck(Time::MAX));
     let trial = trial(scenario, &options, &InputFiles::new(), stop).unwrap();
     assert!(trial.is_complete, "cannot run {scenario}");

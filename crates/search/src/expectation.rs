@@ -10,7 +10,7 @@ use std::ops::Range;
 use engine::ViolationFilter;
 use engine::judge::{Policy, Status};
 use engine::observer::{EventData, JournalEvent, ResponseCode};
-use engine::playback::{InputFiles, Options, Trial};
+use engine::playback::{InputFiles, Options, Sim};
 use records::NodeId;
 use scenario::action::{ClientAction, Declaration};
 use scenario::condition::{Entity, Fact};
@@ -64,7 +64,7 @@ pub fn shrink_expectation(
     let Some(failure) = first_failure(&original) else {
         return Ok(None);
     };
-    let mut judgement = original.judge();
+    let mut judgement = original.judge_played();
     if judgement.policy.accepted != Policy::default().accepted {
         let events = original.run.world().events();
         ScenarioInputs::new(scenario, &Options::default(), files).attribute(&mut judgement, events);
@@ -111,12 +111,16 @@ pub(super) fn without_time(message: &str) -> &str {
 }
 
 /// The first failed expectation or wait, or else the first failed `admin` line.
-fn first_failure(trial: &Trial) -> Option<&Problem> {
-    trial.failures().first().or(trial.failed_requests.first())
+fn first_failure(trial: &Sim) -> Option<Problem> {
+    trial
+        .failures()
+        .first()
+        .cloned()
+        .or_else(|| trial.failed_request())
 }
 
-fn is_violated(trial: &Trial, accepted: &BTreeSet<Failure>) -> bool {
-    let judgement = trial.judge();
+fn is_violated(trial: &Sim, accepted: &BTreeSet<Failure>) -> bool {
+    let judgement = trial.judge_played();
     let mut failures = judgement.failures();
     failures.any(|entry| !accepted.contains(&Failure::of(&entry.violation)))
 }
@@ -165,7 +169,7 @@ struct FailureContext {
 }
 
 impl FailureContext {
-    fn of(trial: &Trial) -> Self {
+    fn of(trial: &Sim) -> Self {
         let (machines, observer) = (trial.run.world().machines(), trial.run.observer());
         let down = machines
             .filter_map(|machine| Some((machine.id(), discriminant(machine.down_reason()?))));
@@ -251,7 +255,7 @@ impl Search<'_> {
     }
 
     /// Runs `statements`. Returns `None` unless they fail in the same way as the input scenario.
-    fn reproduce(&self, statements: &[Statement]) -> Option<Trial> {
+    fn reproduce(&self, statements: &[Statement]) -> Option<Sim> {
         let limit = (ViolationFilter::Nothing, self.events * 4 + 10_000);
         let trial = run(&scenario_of(statements), limit, self.files).ok()?;
         let failure = first_failure(&trial)?;
@@ -265,7 +269,7 @@ impl Search<'_> {
     }
 
     /// Like [`Self::reproduce`], for a single run that a stop of the search must abort.
-    fn examine<T: Send>(&self, statements: &[Statement], view: fn(&Trial) -> T) -> Option<T> {
+    fn examine<T: Send>(&self, statements: &[Statement], view: fn(&Sim) -> T) -> Option<T> {
         let test = |_| self.reproduce(statements).as_ref().map(view);
         find_first_result(self.find_first, 1, test).map(|(_, result)| result)
     }

@@ -82,7 +82,7 @@ impl ScenarioInputs<'_> {
             self.files,
             StopRule::InvalidCommand,
         )?;
-        Ok((trial.judge(), trial.run.world().events()))
+        Ok((trial.judge_played(), trial.run.world().events()))
     }
 
     /// Finds the known causes of the failures and unexpected exits in `judgement`. `events` is the event count of the judged run.

@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::playback::{Options, StopRule, Trial};
+use engine::playback::{Options, Sim, StopRule};
 use engine::run::BugOverrides;
 use invariants::known_failures::KNOWN_FAILURES;
 use invariants::{CheckSummary, Violation};
@@ -92,11 +92,7 @@ impl<'a> OriginalRun<'a> {
 
     /// Runs a variant. A wait that takes longer in it must not cost it the faults that follow, or a failure that needs them would seem
     /// to be fixed. So it misses only the times of `at` commands that the original has missed too.
-    pub(crate) fn with_all_faults(
-        &self,
-        scenario: &Scenario,
-        mut options: Options,
-    ) -> Option<Trial> {
+    pub(crate) fn with_all_faults(&self, scenario: &Scenario, mut options: Options) -> Option<Sim> {
         let (inputs, stop) = (self.inputs, StopRule::Stuck(self.earliest_end));
         let run = |scenario, options: &Options| trial(scenario, options, inputs.files, stop).ok();
         let variant = run(scenario, &options)?;

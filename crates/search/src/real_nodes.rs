@@ -77,7 +77,7 @@ fn decide_on_model(
             return;
         };
         let model = ScenarioInputs::new(&scenario, options, inputs.files);
-        let (judgement, events) = (trial.judge(), trial.run.world().events());
+        let (judgement, events) = (trial.judge_played(), trial.run.world().events());
         for entry in judgement.violations() {
             let modelled = &entry.violation;
             let open = violations.iter().zip(decided.iter_mut());

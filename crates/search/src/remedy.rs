@@ -69,7 +69,7 @@ impl ScenarioInputs<'_> {
         let (script, mut options) = (Script::of(self.scenario), self.plain_options());
         let stop = StopRule::Violation(ViolationFilter::Nothing, u64::MAX);
         let whole = trial(&script.scenario(), &options, self.files, stop).ok()?;
-        let cut = TimedScript::until(&script.commands, &whole.began, violation.at);
+        let cut = TimedScript::until(&script.commands, whole.began(), violation.at);
         let instant = Time::from_millis(1);
         let (treated, control) = match remedy {
             Remedy::Repair(commands, goal) => return self.repair(&cut, violation, commands, goal),

@@ -5,7 +5,7 @@ use std::sync::Mutex;
 
 use determinism::Time;
 use engine::ViolationFilter;
-use engine::playback::{InputFiles, Options, StopRule, Trial, run_until};
+use engine::playback::{InputFiles, Options, Sim, StopRule, run_until};
 use engine::run::Files;
 use invariants::Violation;
 use invariants::known_failures::KnownFailure;
@@ -154,8 +154,8 @@ struct FailingRun {
 }
 
 impl FailingRun {
-    fn of(trial: &Trial, filter: ViolationFilter) -> Option<Self> {
-        let judgement = trial.judge();
+    fn of(trial: &Sim, filter: ViolationFilter) -> Option<Self> {
+        let judgement = trial.judge_played();
         let mut violations = judgement
             .violations_and_repeats()
             .map(|entry| &entry.violation);
@@ -172,7 +172,7 @@ impl FailingRun {
             commands_succeeded: trial.failures().is_empty(),
             has_real_node: trial.run.has_real_node(),
             // The first statement is the `version` line, which is not part of the script.
-            start_times: trial.began.iter().skip(1).copied().collect(),
+            start_times: trial.began().iter().skip(1).copied().collect(),
         })
     }
 }
@@ -182,7 +182,7 @@ pub(super) fn run(
     scenario: &Scenario,
     (filter, max_events): (ViolationFilter, u64),
     files: &InputFiles,
-) -> Result<Trial, Problem> {
+) -> Result<Sim, Problem> {
     let stop = StopRule::Violation(filter, max_events);
     trial(scenario, &Options::default(), files, stop)
 }
@@ -193,7 +193,7 @@ pub(crate) fn trial(
     options: &Options,
     files: &InputFiles,
     stop: StopRule,
-) -> Result<Trial, Problem> {
+) -> Result<Sim, Problem> {
     run_until(scenario, options, stop, &mut file_loader(files))
 }
 

@@ -13,9 +13,8 @@ mod trial;
 use determinism::Time;
 use engine::describe::without_numbers;
 use engine::judge::{AcceptedBugs, AddedFaults, Judgement, Policy};
-use engine::playback::{Options, ScenarioOutcome};
+use engine::playback::{Options, ScenarioOutcome, Sim};
 use engine::run::{CrashOverlaps, DownAfterStatement};
-use engine::run_continued;
 use scenario::action::{Action, Declaration, EnvironmentKind, ProcessAction};
 use scenario::document::{ScenarioLine, statements};
 use scenario::{Command, Problem, Scenario};
@@ -142,15 +141,14 @@ impl<'a> Sweep<'a> {
             detail,
             ..options.clone()
         };
-        let mut overlaps = CrashOverlaps::with_edits();
-        let (mut outcome, _) = run_continued(
-            scenario,
-            (&traced, &Policy::of(scenario).accepting(accepted)),
-            &mut file_loader(files),
-            0,
-            &mut overlaps,
-            |_| Ok(()),
-        )?;
+        let policy = Policy::of(scenario).accepting(accepted);
+        let mut sim = Sim::new(scenario, &traced, &mut file_loader(files))?.under(policy);
+        *sim.run.overlaps_mut() = CrashOverlaps::with_edits();
+        scenario
+            .statements()
+            .try_for_each(|statement| sim.play(statement))?;
+        let overlaps = std::mem::take(sim.run.overlaps_mut());
+        let mut outcome = sim.finish(scenario, &traced);
         outcome.ignore_transcript();
         let first_entry = outcome.began[statements(&scenario.lines[..start_line]).count()];
         let edits = overlaps.edits.unwrap_or_default();

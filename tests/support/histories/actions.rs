@@ -11,7 +11,7 @@ use crate::recorded::histories::{
     Wait, WipeNodes,
 };
 
-impl Player<'_, '_, '_> {
+impl Player<'_> {
     /// Replays an action, and waits for its recorded effects on the metadata log.
     pub(super) fn replay_action(&mut self, entry: &RecordedAction) -> StepResult<()> {
         let mut pending = log_effects(entry);
@@ -49,7 +49,7 @@ impl Player<'_, '_, '_> {
         for effect in pending {
             if let LogEffect::Generated(batch) = effect {
                 for id in batch.registered_controllers() {
-                    if self.session.node(id).is_some() {
+                    if self.sim.node(id).is_some() {
                         self.delay_registration(id)?;
                     }
                 }
@@ -83,7 +83,7 @@ impl Player<'_, '_, '_> {
         match name {
             "controllers" => self.recording.voters(),
             "all" => all,
-            "leader" => self.session.leader().into_iter().collect(),
+            "leader" => self.sim.run.leader().into_iter().collect(),
             "last" => self.last_stopped.clone(),
             "stopped" => {
                 let running = self.running();
@@ -139,7 +139,7 @@ impl Player<'_, '_, '_> {
 
     /// Assigns a placeholder, such as `<dir-1>`, to a node's current directory id, unless it already has one.
     pub(super) fn register_directory_id(&mut self, id: NodeId) {
-        if let Some(machine) = self.session.world().machine(id) {
+        if let Some(machine) = self.sim.run.world().machine(id) {
             self.id_placeholders.add_machine(machine);
         }
     }
@@ -178,7 +178,7 @@ impl Player<'_, '_, '_> {
         pending: &mut Vec<LogEffect<'_>>,
     ) -> StepResult<()> {
         let mut stopped_nodes = self.nodes(&action.start);
-        stopped_nodes.retain(|id| self.session.node(*id).is_none());
+        stopped_nodes.retain(|id| self.sim.node(*id).is_none());
         if stopped_nodes.is_empty() {
             return Ok(());
         }
@@ -210,7 +210,7 @@ impl Player<'_, '_, '_> {
             self.await_new_epoch(candidate, batch)?;
             self.heal()?;
             pending.remove(0);
-        } else if leader(self.session.world()).is_none() {
+        } else if leader(self.sim.run.world()).is_none() {
             self.execute("run 10s")?;
         }
         Ok(())
@@ -220,7 +220,7 @@ impl Player<'_, '_, '_> {
         let all = self.recording.controllers();
         let stopped = action.stopped.iter().copied().map(NodeId);
         let stopped: Vec<NodeId> = stopped
-            .filter(|id| all.contains(id) && self.session.node(*id).is_some())
+            .filter(|id| all.contains(id) && self.sim.node(*id).is_some())
             .collect();
         if stopped.is_empty() {
             return Ok(());
@@ -233,7 +233,8 @@ impl Player<'_, '_, '_> {
         if let Some((candidate, _)) = next_leader {
             self.favour_candidate(candidate)?;
         } else if self
-            .session
+            .sim
+            .run
             .leader()
             .is_some_and(|id| stopped.contains(&id))
         {
@@ -280,7 +281,7 @@ impl Player<'_, '_, '_> {
             }
             Wait::CaughtUp { .. } => self.await_catch_up(),
             Wait::LogStart { .. } => {
-                self.await_log_cleanup(&[self.session.leader().unwrap_or(NodeId(1))])
+                self.await_log_cleanup(&[self.sim.run.leader().unwrap_or(NodeId(1))])
             }
             Wait::Snapshots { .. } => self.execute("run 3s").map(|_| ()),
         }
@@ -307,10 +308,10 @@ impl Player<'_, '_, '_> {
             let name = format!("data/__cluster_metadata-0/{:020}.log", 0);
             let has_first_segment = files.iter().any(|file| file.name == name);
             let id = NodeId(node.parse().unwrap_or(-1));
-            let machine = self.session.world().machine(id);
+            let machine = self.sim.run.world().machine(id);
             let first_segment = machine
                 .and_then(|machine| machine.disk().peek(&format!("{PARTITION}/{:020}.log", 0)));
-            if !has_first_segment && first_segment.is_some() && self.session.node(id).is_some() {
+            if !has_first_segment && first_segment.is_some() && self.sim.node(id).is_some() {
                 nodes_to_clean.push(id);
             }
         }
@@ -319,7 +320,7 @@ impl Player<'_, '_, '_> {
 
     /// Waits until the high watermark of every running controller has reached the leader's log end offset.
     pub(super) fn await_catch_up(&mut self) -> StepResult<()> {
-        let Some(leader) = self.session.leader().and_then(|id| self.session.node(id)) else {
+        let Some(leader) = self.sim.run.leader().and_then(|id| self.sim.node(id)) else {
             return self.execute("run 3s").map(|_| ());
         };
         let end = leader.replica().log_end_offset();

@@ -5,11 +5,10 @@
 //! action, the simulated cluster must reach the recorded state of every broker and partition. In the messages, "there" is real Kafka
 //! and "here" is the simulation.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
-use engine::playback::Session;
+use engine::playback::Sim;
 use engine::run::Run;
 use image::{Dialect, MetadataImage};
 use records::NodeId;
@@ -101,16 +100,12 @@ pub fn compare_brokers(recording: &Recording) -> Option<BrokerVerdict> {
         return None;
     }
     // A copy of the recording's JSON, in which the simulated brokers' directory ids replace the recorded ones.
-    let json = RefCell::new(recording.file.clone());
-    let mut load = |path: &str| {
-        files::recorded::batches(&json.borrow(), path.trim_start_matches("result.json/"))
-    };
     let mut verdict = BrokerVerdict::default();
-    let replay_result = Session::begin(&declare_nodes(recording), &mut load).and_then(|session| {
+    let replay_result = Sim::begin(&declare_nodes(recording)).and_then(|sim| {
         let mut replay = Replay {
             recording,
-            session,
-            result_json: &json,
+            sim,
+            result_json: recording.file.clone(),
             last_stopped: Vec::new(),
             reconfigured_brokers: Vec::new(),
         };
@@ -157,16 +152,16 @@ fn set_line(id: NodeId, key: &str, value: &Value) -> String {
     )
 }
 
-struct Replay<'r, 'l, 's> {
+struct Replay<'r> {
     recording: &'r Recording,
-    session: Session<'l, 's>,
-    result_json: &'r RefCell<Value>,
+    sim: Sim,
+    result_json: Value,
     last_stopped: Vec<NodeId>,
     /// Brokers whose `log.dirs` changed. Their partitions are not compared, because replica placement on disks is not reproduced.
     reconfigured_brokers: Vec<NodeId>,
 }
 
-impl Replay<'_, '_, '_> {
+impl Replay<'_> {
     /// Replays every action, and returns the first difference.
     fn run(&mut self, verdict: &mut BrokerVerdict) -> StepResult<Option<String>> {
         let dialect = Dialect::from_rules(&Release::V4_4_0.rules());
@@ -194,8 +189,8 @@ impl Replay<'_, '_, '_> {
                 difference = self.await_state(&expected, &mut simulated)?;
             }
             let violation = self
-                .session
-                .run()
+                .sim
+                .run
                 .observer()
                 .invariants()
                 .violations()
@@ -214,8 +209,8 @@ impl Replay<'_, '_, '_> {
     }
 
     /// Rewrites the recorded broker unregistrations to use the simulated broker epochs.
-    fn patch_broker_epochs(&self, entry: &RecordedAction) {
-        let mut json = self.result_json.borrow_mut();
+    fn patch_broker_epochs(&mut self, entry: &RecordedAction) {
+        let json = &mut self.result_json;
         let batches = json["actions"][entry.number as usize - 1]["records"]
             .as_array_mut()
             .into_iter()
@@ -226,8 +221,8 @@ impl Replay<'_, '_, '_> {
         for record in records.filter(|record| record["type"] == "UNREGISTER_BROKER_RECORD") {
             let id = NodeId(record["data"]["brokerId"].as_i64().unwrap_or(-1) as i32);
             let registration = self
-                .session
-                .run()
+                .sim
+                .run
                 .active_node()
                 .and_then(|node| node.image().cluster().broker(id));
             record["data"]["brokerEpoch"] = registration
@@ -237,7 +232,10 @@ impl Replay<'_, '_, '_> {
     }
 
     fn execute(&mut self, command: &str) -> StepResult<()> {
-        self.session.execute(command).map(drop)
+        let mut load = |path: &str| {
+            files::recorded::batches(&self.result_json, path.trim_start_matches("result.json/"))
+        };
+        self.sim.enter(command, &mut load).map(drop)
     }
 
     /// Runs until the active controller's state is `expected`, and stores its image in `last_image`. On a timeout, returns the difference.
@@ -250,7 +248,7 @@ impl Replay<'_, '_, '_> {
             run.active_node()
                 .map(|node| summarize(node.image(), last_image, &self.reconfigured_brokers))
         };
-        let mut lookahead = self.session.run().clone();
+        let mut lookahead = self.sim.run.clone();
         let mut last_hash = None;
         let is_reached = lookahead.run_until(STATE_TIMEOUT, |run| {
             let hash = run.active_node().map(|node| node.image().hash());
@@ -277,7 +275,7 @@ impl Replay<'_, '_, '_> {
         *last_image = lookahead
             .active_node()
             .map_or_else(MetadataImage::empty, |node| node.image().clone());
-        let micros = (lookahead.now() - self.session.run().now()).as_micros();
+        let micros = (lookahead.now() - self.sim.run.now()).as_micros();
         self.execute(&format!("run {}ms", micros / 1000 + 1))?;
         Ok(None)
     }
@@ -292,7 +290,7 @@ impl Replay<'_, '_, '_> {
                 "last" => self.last_stopped.clone(),
                 "stopped" => all
                     .into_iter()
-                    .filter(|id| self.session.node(*id).is_none())
+                    .filter(|id| self.sim.node(*id).is_none())
                     .collect(),
                 _ => all,
             },
@@ -383,7 +381,7 @@ impl Replay<'_, '_, '_> {
             join_ids(&nodes)
         ))?;
         for id in self.recording.brokers() {
-            let machine = self.session.world().machine(id).expect("broker exists");
+            let machine = self.sim.run.world().machine(id).expect("broker exists");
             for (path, suffix) in machine.config().server().log_dirs.iter().zip(["", ".2"]) {
                 let file = machine
                     .disk()
@@ -393,7 +391,7 @@ impl Replay<'_, '_, '_> {
                 let directory = text
                     .lines()
                     .find_map(|line| line.strip_prefix("directory.id="));
-                self.result_json.borrow_mut()["volatile"]["ids"][format!("<dir-{id}{suffix}>")] =
+                self.result_json["volatile"]["ids"][format!("<dir-{id}{suffix}>")] =
                     directory.into();
             }
         }
@@ -412,13 +410,14 @@ impl Replay<'_, '_, '_> {
         let Some(command) = features::update_command(&args).filter(|_| is_sent) else {
             return Ok(None);
         };
-        let response_index = self.session.responses().len();
+        let response_index = self.sim.run.responses().len();
         // The real tool took seconds to start, which gave restarted controllers time to register.
         for line in ["run 2s", &command, "run until answered within 40s"] {
             self.execute(line)?;
         }
         let actual = self
-            .session
+            .sim
+            .run
             .responses()
             .get(response_index)
             .map_or("nothing".to_owned(), |(_, response)| {

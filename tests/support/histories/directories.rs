@@ -68,12 +68,12 @@ pub(super) struct SavedDirectories {
     nodes: BTreeMap<NodeId, DirectorySummary>,
 }
 
-impl Player<'_, '_, '_> {
+impl Player<'_> {
     /// Reads the current content of the disks, for a comparison at the end.
     pub(super) fn capture_directories(&self, label: &str) -> SavedDirectories {
         let controllers = self.recording.controllers().into_iter();
         let nodes = controllers.filter_map(|id| {
-            let machine = self.session.world().machine(id)?;
+            let machine = self.sim.run.world().machine(id)?;
             Some((id, self.summarize_disk(machine.disk())))
         });
         SavedDirectories {

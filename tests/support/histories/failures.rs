@@ -10,7 +10,7 @@ use super::recording::{LogEffect, log_effects};
 use crate::recorded::histories::{KillDuring, RecordedAction};
 use crate::recorded::{Batch, Record};
 
-impl Player<'_, '_, '_> {
+impl Player<'_> {
     /// Replays a failover: the leader is killed while it writes, another node is elected, and the killed node restarts.
     pub(super) fn kill_during_write(
         &mut self,
@@ -34,7 +34,7 @@ impl Player<'_, '_, '_> {
             .map(|batch| batch.offset)
             .collect();
         let log_end_offset = self
-            .session
+            .sim
             .node(killed)
             .map(|node| node.replica().log_end_offset());
         if let (Some(first), Some(last)) = (lost_offsets.first(), lost_offsets.last()) {
@@ -85,12 +85,19 @@ impl Player<'_, '_, '_> {
 
     /// Checks that the node's last truncation was to `log_end_offset`, its end offset before the uncommitted records.
     fn check_truncation(&mut self, id: NodeId, log_end_offset: Option<i64>) {
-        let truncated_to = self.session.journal().iter().rev().find_map(|entry| {
-            let JournalEvent::Truncated { to, .. } = entry.what else {
-                return None;
-            };
-            (entry.node == Some(id)).then_some(to)
-        });
+        let truncated_to = self
+            .sim
+            .run
+            .observer()
+            .journal()
+            .iter()
+            .rev()
+            .find_map(|entry| {
+                let JournalEvent::Truncated { to, .. } = entry.what else {
+                    return None;
+                };
+                (entry.node == Some(id)).then_some(to)
+            });
         if truncated_to != log_end_offset {
             self.report_difference(format!(
                 "node {id} should cut its log to {log_end_offset:?}, and last cut it to {truncated_to:?}"

@@ -5,7 +5,7 @@ use super::recording::LogEffect;
 use super::tools::{field, flag_value};
 use crate::recorded::histories::RecordedAction;
 
-impl Player<'_, '_, '_> {
+impl Player<'_> {
     /// Sends the feature update that the tool sent for `args`. `pending` holds the recorded log effects that are not yet replayed.
     pub(super) fn update_features(
         &mut self,
@@ -26,7 +26,7 @@ impl Player<'_, '_, '_> {
 
     /// Compares the finalized feature levels that `kafka-features describe` printed with those of the simulated leader.
     pub(super) fn compare_features(&mut self, entry: &RecordedAction) {
-        let Some(node) = self.session.leader().and_then(|id| self.session.node(id)) else {
+        let Some(node) = self.sim.run.leader().and_then(|id| self.sim.node(id)) else {
             if entry.ok {
                 self.report_difference("features were described there, and nobody leads here");
             }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use engine::playback::{Files, Options, Session, run};
+use engine::playback::{Files, Options, Sim, run};
 use engine::with_expected_violations;
 use files::recorded;
 use scenario::parse;
@@ -117,9 +117,8 @@ pub fn compare_history(recording: &Recording) -> HistoryVerdict {
 
 /// Replays `recording`, and compares the simulation with `oracle`: the same recording, or another one of the same actions.
 pub fn compare_against(recording: &Recording, oracle: &Recording) -> HistoryVerdict {
-    let mut load = |path: &str| load_batches(recording, path);
-    let session = match Session::begin(&header(recording), &mut load) {
-        Ok(session) => session,
+    let sim = match Sim::begin(&header(recording)) {
+        Ok(sim) => sim,
         Err(problem) => {
             return HistoryVerdict {
                 global_differences: vec![problem.to_string()],
@@ -127,16 +126,14 @@ pub fn compare_against(recording: &Recording, oracle: &Recording) -> HistoryVerd
             };
         }
     };
-    let mut player = Player::new(recording, session);
+    let mut player = Player::new(recording, sim);
     let mut verdicts = Vec::new();
     let mut action_ends = Vec::new();
     let mut saved_dirs = Vec::new();
     for (entry, expected_action) in recording.actions().iter().zip(oracle.actions()) {
         let number = entry.number;
         let description = &entry.action.description;
-        player
-            .session
-            .add_comment(&format!("{number}. {description}"));
+        player.sim.add_comment(&format!("{number}. {description}"));
         if let Err(problem) = player.replay_action(entry) {
             player.report_difference(format!("cannot be said: {problem}"));
         }
@@ -171,7 +168,7 @@ pub fn compare_against(recording: &Recording, oracle: &Recording) -> HistoryVerd
     global_differences.extend(checkpoints.differences);
     global_differences.extend(processes::differences(
         &processes::recorded_processes(oracle),
-        &processes::simulated_processes(player.session.journal()),
+        &processes::simulated_processes(player.sim.run.observer().journal()),
     ));
     let injected = recording.actions().iter().flat_map(|entry| {
         let is_feature_update = updates_features(entry);
@@ -192,19 +189,19 @@ pub fn compare_against(recording: &Recording, oracle: &Recording) -> HistoryVerd
         generated_count: (player.simulated.entries.len() + registrations).saturating_sub(injected),
         checkpoints: (checkpoints.equal_count, checkpoints.shifted_count),
         brokers: None,
-        scenario: player.session.text().to_owned(),
+        scenario: player.sim.text().to_owned(),
     }
 }
 
 /// Adds an `expect violation` line for each violated invariant. Returns a difference for each violation, except BOOT-1 after an
 /// interrupted activation: real Kafka has that bug too. The exits that follow it are compared with the recorded processes.
-fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
+fn expect_violations(player: &mut Player<'_>) -> Vec<String> {
     let interrupts_activation = player
         .recording
         .actions()
         .iter()
         .any(|entry| matches!(entry.action.operation, Operation::InterruptActivation(_)));
-    let violations = player.session.run().observer().invariants().violations();
+    let violations = player.sim.run.observer().invariants().violations();
     let ids: BTreeSet<&'static str> = violations
         .iter()
         .filter(|violation| !is_of_recorded_bug(violation))
@@ -215,9 +212,7 @@ fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
         return Vec::new();
     }
     let mut differences = Vec::new();
-    player
-        .session
-        .add_comment("What this breaks, there as here.");
+    player.sim.add_comment("What this breaks, there as here.");
     for id in ids {
         if let Err(problem) = player.execute(&format!("expect violation {id}")) {
             differences.push(problem.to_string());
@@ -230,7 +225,7 @@ fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
 }
 
 /// Loads the recorded batches that a scenario's `write` command refers to by `path`.
-fn load_batches(recording: &Recording, path: &str) -> Result<Files, String> {
+pub(super) fn load_batches(recording: &Recording, path: &str) -> Result<Files, String> {
     let (_, batch_path) = path
         .split_once("result.json/")
         .ok_or_else(|| format!("`{path}` is not within the recording"))?;
@@ -239,7 +234,7 @@ fn load_batches(recording: &Recording, path: &str) -> Result<Files, String> {
 
 /// Compares the complete logs, and attributes each difference to an action. `action_ends` is the recorded entry count after each one.
 fn compare_logs(
-    player: &mut Player<'_, '_, '_>,
+    player: &mut Player<'_>,
     action_ends: &[usize],
     verdicts: &mut [ActionVerdict],
     global_differences: &mut Vec<String>,

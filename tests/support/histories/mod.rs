@@ -1,7 +1,7 @@
 //! Compares kraftsim with cluster histories: long recordings of real clusters (`tests/kafka-recordings/histories`), which a simulated cluster replays.
 //!
 //! Each recorded action is translated into scenario commands, which are executed in a running
-//! [`engine::playback::Session`]. The session's transcript is the scenario in `simulations/lived`. Some results depend on
+//! [`engine::playback::Sim`]. The simulation's transcript is the scenario in `simulations/lived`. Some results depend on
 //! timing in real clusters, so the replay forces them: which node leads, and when a controller registers. The
 //! records that brokers and admin tools caused are injected from the recording. The simulated cluster generates
 //! all other records, and these are compared.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::playback::Session;
+use engine::playback::Sim;
 use node::RegistrationState;
 use records::NodeId;
 use scenario::Problem;
@@ -18,9 +18,9 @@ use super::recording::Recording;
 use crate::recorded::Batch;
 
 /// Replays a recording on a simulated cluster, and collects the committed records of both.
-pub(super) struct Player<'r, 'l, 's> {
+pub(super) struct Player<'r> {
     pub recording: &'r Recording,
-    pub(super) session: Session<'l, 's>,
+    pub(super) sim: Sim,
     pub id_placeholders: IdPlaceholders,
     /// The records that real Kafka has committed so far.
     pub recorded: Log,
@@ -46,11 +46,11 @@ pub(super) struct EndOffsets {
 /// The result of a replay step. An error means that the replay generated an invalid scenario command.
 pub(super) type StepResult<T> = Result<T, Problem>;
 
-impl<'r, 'l, 's> Player<'r, 'l, 's> {
-    pub(super) fn new(recording: &'r Recording, session: Session<'l, 's>) -> Self {
+impl<'r> Player<'r> {
+    pub(super) fn new(recording: &'r Recording, sim: Sim) -> Self {
         Player {
             recording,
-            session,
+            sim,
             id_placeholders: IdPlaceholders::default(),
             recorded: Log::default(),
             simulated: Log::default(),
@@ -64,11 +64,12 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     pub(super) fn execute(&mut self, command: &str) -> StepResult<Vec<String>> {
-        let output = self.session.execute(command)?;
+        let mut load = |path: &str| super::judge::load_batches(self.recording, path);
+        let output = self.sim.enter(command, &mut load)?;
         self.checkpoints
-            .observe(self.session.world(), &self.recording.controllers());
+            .observe(self.sim.run.world(), &self.recording.controllers());
         self.exceptions
-            .observe(self.session.world(), self.session.journal());
+            .observe(self.sim.run.world(), self.sim.run.observer().journal());
         Ok(output)
     }
 
@@ -77,14 +78,14 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Runs until `predicate` holds; `condition` says the same in scenario syntax. The wait is first tried on a clone of the
-    /// simulation. If it times out there, the session advances by only two seconds, and the result is `false`.
+    /// simulation. If it times out there, the simulation advances by only two seconds, and the result is `false`.
     pub(super) fn run_until(
         &mut self,
         condition: &str,
         timeout_secs: u64,
         predicate: impl Fn(&World) -> bool,
     ) -> StepResult<bool> {
-        let mut lookahead = self.session.run().clone();
+        let mut lookahead = self.sim.run.clone();
         if lookahead.run_until(Time::from_secs(timeout_secs), |run| predicate(run.world())) {
             self.execute(&format!("run until {condition} within {timeout_secs}s"))?;
             return Ok(true);
@@ -96,7 +97,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     pub(super) fn running(&self) -> Vec<NodeId> {
         let all = self.recording.controllers();
         all.into_iter()
-            .filter(|id| self.session.node(*id).is_some())
+            .filter(|id| self.sim.node(*id).is_some())
             .collect()
     }
 
@@ -113,7 +114,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
 
     /// Waits until `candidate` is the leader, in a new epoch if it leads already. Returns `false` on a timeout.
     pub(super) fn await_leader(&mut self, candidate: NodeId) -> StepResult<bool> {
-        if self.session.leader() == Some(candidate) {
+        if self.sim.run.leader() == Some(candidate) {
             self.await_resignation(candidate)?;
         }
         let is_elected = self.run_until(&format!("leader {candidate}"), 120, |world| {
@@ -142,7 +143,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     /// Causes another election, which `candidate` wins.
     pub(super) fn elect(&mut self, candidate: NodeId) -> StepResult<()> {
         self.favour_candidate(candidate)?;
-        if let Some(current_leader) = self.session.leader() {
+        if let Some(current_leader) = self.sim.run.leader() {
             self.execute(&format!("isolate {current_leader}"))?;
             if current_leader == candidate {
                 // No other node can win, so the isolated leader resigns and is then re-elected.
@@ -176,7 +177,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
             self.heal()?;
         }
         let mut running = nodes.to_vec();
-        running.retain(|id| self.session.node(*id).is_some());
+        running.retain(|id| self.sim.node(*id).is_some());
         if running.is_empty() {
             return Ok(());
         }
@@ -240,7 +241,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     pub(super) fn compare_voters(&mut self) {
-        let Some(node) = self.session.leader().and_then(|id| self.session.node(id)) else {
+        let Some(node) = self.sim.run.leader().and_then(|id| self.sim.node(id)) else {
             return;
         };
         let mut entries = self.recorded.entries.iter();
@@ -278,8 +279,8 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
 
     /// The leader and its high watermark. Without a leader: the machine with the most up-to-date log, and its log end offset.
     fn committed_log(&self) -> Option<(&Machine, i64)> {
-        let world = self.session.world();
-        if let Some(id) = self.session.leader() {
+        let world = self.sim.run.world();
+        if let Some(id) = self.sim.run.leader() {
             let machine = world.machine(id)?;
             let end = machine.node()?.replica().high_watermark()?;
             return Some((machine, end));

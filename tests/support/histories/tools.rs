@@ -22,7 +22,7 @@ struct ReplicaDescription {
     endpoints: Vec<String>,
 }
 
-impl Player<'_, '_, '_> {
+impl Player<'_> {
     /// Sends the same request as a tool. `pending` holds the recorded log effects of the action that are not yet replayed.
     pub(super) fn replay_tool(
         &mut self,
@@ -91,7 +91,7 @@ impl Player<'_, '_, '_> {
     /// Translates `--controller-id` and `--controller-directory-id`, which may hold placeholders, into a `remove-voter` command.
     fn removal_command(&self, args: &[&str]) -> Option<String> {
         let id = match flag_value(args, "--controller-id")? {
-            "@LEADER@" => self.session.leader()?.to_string(),
+            "@LEADER@" => self.sim.run.leader()?.to_string(),
             id => id.to_owned(),
         };
         let directory = flag_value(args, "--controller-directory-id")?;
@@ -124,10 +124,10 @@ impl Player<'_, '_, '_> {
         if let Some((_, candidate, _)) = election {
             self.favour_candidate(candidate)?;
         }
-        let response_index = self.session.responses().len();
+        let response_index = self.sim.run.responses().len();
         self.execute(command)?;
         self.run_until("answered", 40, |world| world.pending_admin_requests() == 0)?;
-        let code = match self.session.responses().get(response_index) {
+        let code = match self.sim.run.responses().get(response_index) {
             Some((_, admin_response)) => simulated_code(admin_response),
             None => "no answer".to_owned(),
         };
@@ -144,19 +144,20 @@ impl Player<'_, '_, '_> {
     }
 
     fn compare_quorum(&mut self, entry: &RecordedAction, is_replication: bool) -> StepResult<()> {
-        if self.session.leader().is_none() {
+        if self.sim.run.leader().is_none() {
             if entry.ok {
                 self.report_difference("the quorum was described there, and nobody leads here");
             }
             return Ok(());
         }
-        let response_index = self.session.responses().len();
+        let response_index = self.sim.run.responses().len();
         self.execute("describe-quorum")?;
-        if self.session.responses().len() == response_index {
+        if self.sim.run.responses().len() == response_index {
             self.run_until("answered", 40, |world| world.pending_admin_requests() == 0)?;
         }
         let admin_response = self
-            .session
+            .sim
+            .run
             .responses()
             .get(response_index)
             .map(|(_, admin_response)| admin_response.clone());

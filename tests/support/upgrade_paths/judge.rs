@@ -3,7 +3,7 @@
 use std::fmt;
 
 use determinism::Time;
-use engine::playback::Session;
+use engine::playback::Sim;
 use records::feature::METADATA_VERSION;
 use rehearse::{PhaseFault, Plan, PlannedNode, level_name, rehearse};
 use scenario::action::QuorumKind;
@@ -108,10 +108,10 @@ fn build_plan(path: &Path, recording: &Recording) -> Result<(Plan, IdPlaceholder
         format_command.push_str(" metadata-version ");
         format_command.push_str(&level_name(METADATA_VERSION, version.0));
     }
-    let session = Session::begin(&header(recording), &mut load);
-    let format_result = session.and_then(|mut session| {
-        session.execute(&format_command)?;
-        let machines = session.world().machines().cloned();
+    let sim = Sim::begin(&header(recording));
+    let format_result = sim.and_then(|mut sim| {
+        sim.enter(&format_command, &mut load)?;
+        let machines = sim.run.world().machines().cloned();
         Ok(machines.collect::<Vec<Machine>>())
     });
     let machines = format_result.map_err(|problem| problem.to_string())?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use campaign::{Campaign, ProfileKind};
-use engine::playback::{Options, StopRule, Trial, run_until};
+use engine::playback::{Options, Sim, StopRule, run_until};
 use invariants::Invariants;
 use kraftsim_tests::tier::by_tier;
 use releases::Release;
@@ -141,7 +141,7 @@ fn seeds_cover_every_invariant_and_their_scenarios_agree() {
         );
         let scenario = outcome.scenario();
         let no_files = &mut |_: &str| Err(String::new());
-        let Trial {
+        let Sim {
             run: replay,
             is_complete,
             ..

@@ -39,7 +39,7 @@ pub(super) fn detail_lines(replay: &Replay, stop: usize) -> Vec<String> {
     // Omit the output of a command that advances time, because it only repeats the events.
     let advances_time = matches!(replay.statement(stop).command.value, Command::Timing(_));
     if replay.ends_command(stop) && !advances_time {
-        let printed = &replay.history.outcome().printed[replay.stops()[stop].statement];
+        let printed = &replay.outcome.printed[replay.stops()[stop].statement];
         lines.extend(printed.iter().map(|line| format!("| {line}")));
     }
     lines
@@ -74,7 +74,7 @@ fn added_state_lines(replay: &Replay, stop: usize) -> Vec<String> {
     let Some(before) = replay.state_before(stop) else {
         return Vec::new();
     };
-    let after = replay.history.state(stop);
+    let after = replay.sim.state(stop);
     let entries = replay.entries(stop).iter();
     let nodes: BTreeSet<NodeId> = entries.filter_map(|entry| entry.node).collect();
     let mut lines = Vec::new();

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use engine::observer::JournalEvent;
-use engine::playback::History;
+use engine::playback::{ScenarioOutcome, Stop};
 use records::NodeId;
 
 /// The state of one node, in a few characters: `L3a` is the leader of epoch 3 with an active controller.
@@ -37,13 +37,13 @@ impl fmt::Display for LaneState {
 pub(super) struct Lanes(Vec<(NodeId, Vec<(usize, LaneState)>)>);
 
 impl Lanes {
-    pub(super) fn from_history(history: &History) -> Self {
-        let final_states = history.outcome().final_states.iter();
+    pub(super) fn of(stops: &[Stop], outcome: &ScenarioOutcome) -> Self {
+        let final_states = outcome.final_states.iter();
         let mut lanes: Vec<(NodeId, Vec<(usize, LaneState)>)> = final_states
             .map(|state| (state.node, vec![(0, DOWN)]))
             .collect();
-        for (stop_index, stop) in history.stops().iter().enumerate() {
-            for entry in &history.outcome().journal[stop.entries.clone()] {
+        for (stop_index, stop) in stops.iter().enumerate() {
+            for entry in &outcome.journal[stop.entries.clone()] {
                 let lane = lanes.iter_mut().find(|(id, _)| Some(*id) == entry.node);
                 let Some((_, states)) = lane else { continue };
                 let last = states.last().map_or(DOWN, |(_, state)| *state);

@@ -3,8 +3,8 @@
 use engine::describe::escape_unprintable;
 use engine::judge::{Judgement, Status, Transcript};
 use engine::observer::{EventData, Importance, JournalEntry, JournalEvent};
-use engine::playback::{History, Options, Stop};
-use engine::run::{IdPlaceholders, Run};
+use engine::playback::{Options, ScenarioOutcome, Sim, Stop};
+use engine::run::{Echo, IdPlaceholders, Run};
 use files::json::Secrets;
 use files::loader::Loader;
 use records::NodeId;
@@ -21,7 +21,8 @@ pub(super) struct Replay {
     /// The scenario text, without its expected output lines.
     pub(super) text: String,
     pub(super) scenario: Scenario,
-    pub(super) history: History,
+    pub(super) sim: Sim,
+    pub(super) outcome: ScenarioOutcome,
     pub(super) judgement: Judgement,
     pub(super) lanes: Lanes,
     pub(super) secrets: Secrets,
@@ -34,29 +35,31 @@ impl Replay {
         let no_output = vec![Vec::new(); scenario.statements().count()];
         let text = scenario.bless(text, &no_output); // Removes the expected output.
         let scenario = parse(&text)?;
-        let history = match secrets {
-            Secrets::Shown => History::with_secrets(&scenario, &mut |path| loader.load(path))?,
-            Secrets::Redacted => History::of(&scenario, &mut |path| loader.load(path))?,
+        let echo = match secrets {
+            Secrets::Shown => Echo::Verbatim,
+            Secrets::Redacted => Echo::Masked,
         };
-        let Some(last_stop) = history.stops().len().checked_sub(1) else {
+        let (sim, outcome) = Sim::rewindable(&scenario, echo, &mut |path| loader.load(path))?;
+        let Some(last_stop) = sim.stops().len().checked_sub(1) else {
             let problem = Problem::new(0..0, "nothing happens in this scenario");
             return Err(problem.with_suggestion("add commands such as `format 1` and `start 1`"));
         };
-        let mut judgement = history.outcome().judgement.clone();
+        let mut judgement = outcome.judgement.clone();
         judgement.policy.transcript = Transcript::Ignored;
         judgement.add_line_numbers(&text);
         let options = Options::default();
         let inputs = ScenarioInputs::new(&scenario, &options, &loader.loaded);
-        inputs.attribute(&mut judgement, history.outcome().events);
-        let effects = inputs.effects_on(&judgement, Some(history.outcome().hash));
+        inputs.attribute(&mut judgement, outcome.events);
+        let effects = inputs.effects_on(&judgement, Some(outcome.hash));
         judgement.unused_changes = search::unused_changes([&effects]);
         Ok(Replay {
             judgement,
-            lanes: Lanes::from_history(&history),
-            id_placeholders: history.state(last_stop).placeholders().clone(),
+            lanes: Lanes::of(sim.stops(), &outcome),
+            id_placeholders: sim.state(last_stop).placeholders().clone(),
             text,
             scenario,
-            history,
+            sim,
+            outcome,
             secrets,
         })
     }
@@ -69,7 +72,7 @@ impl Replay {
     }
 
     pub(super) fn stops(&self) -> &[Stop] {
-        self.history.stops()
+        self.sim.stops()
     }
 
     /// The scenario statement that was executing at `stop`.
@@ -101,7 +104,7 @@ impl Replay {
     }
 
     pub(super) fn entries(&self, stop: usize) -> &[JournalEntry] {
-        &self.history.outcome().journal[self.stops()[stop].entries.clone()]
+        &self.outcome.journal[self.stops()[stop].entries.clone()]
     }
 
     /// Whether the stop is listed while network messages are hidden. Disk operations are hidden along with them.
@@ -158,7 +161,7 @@ impl Replay {
 
     /// The simulation's state before a stop; `None` for the first stop.
     pub(super) fn state_before(&self, stop: usize) -> Option<Run> {
-        stop.checked_sub(1).map(|index| self.history.state(index))
+        stop.checked_sub(1).map(|index| self.sim.state(index))
     }
 }
 

@@ -233,7 +233,7 @@ impl Stepper {
                 format!("{}\n{}\n", self.replay.text, text)
             };
             validate_scenario(&new_text)?;
-            let run = self.replay.history.state_with_journal(self.cursor);
+            let run = self.replay.sim.state_with_journal(self.cursor);
             return Ok(Mode::Pager {
                 title: text.trim().to_owned(),
                 lines: inspect(&run, query),
@@ -312,7 +312,7 @@ impl Stepper {
             return Err(format!("`{text}` is not a condition"));
         };
         validate_scenario(&format!("{}\n{line}\n", self.replay.text))?;
-        match self.replay.history.next_where(condition, self.cursor) {
+        match self.replay.sim.next_where(condition, self.cursor) {
             Some(stop) => {
                 self.cursor = stop;
                 self.message = format!("`{condition}` holds now");
@@ -331,7 +331,7 @@ impl Stepper {
         if name.trim().is_empty() {
             return Err("type a file name, or press Esc to cancel".to_owned());
         }
-        let printed = &self.replay.history.outcome().printed;
+        let printed = &self.replay.outcome.printed;
         let text = self.replay.scenario.bless(&self.replay.text, printed);
         let path = Path::new(name.trim());
         let new_text = rebase_paths(&text, &self.path, path);

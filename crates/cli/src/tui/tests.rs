@@ -192,12 +192,9 @@ fn an_inserted_command_runs_at_the_current_event() {
     let status = &stepper.message;
     assert!(status.starts_with("line 7 is new: after step "), "{status}");
     assert_eq!(stepper.replay.stops()[stepper.cursor].at, time);
-    let state = stepper.replay.history.state(stepper.cursor);
+    let state = stepper.replay.sim.state(stepper.cursor);
     assert!(!state.is_up(stepper.selected_node()));
-    assert_eq!(
-        stepper.replay.history.outcome().hash,
-        hash(&stepper.replay.text)
-    );
+    assert_eq!(stepper.replay.outcome.hash, hash(&stepper.replay.text));
     let edited_text = stepper.replay.text.clone();
     type_key(&mut stepper, 'z');
     assert_eq!(
@@ -346,7 +343,7 @@ fn a_failed_run_shows_error_codes_and_its_result() {
 fn a_violation_is_the_first_line_of_its_event() {
     let mut stepper = open_scenario("museum/KAFKA-20839.scenario");
     type_key(&mut stepper, 'v');
-    let violation = &stepper.replay.history.outcome().violations[0];
+    let violation = &stepper.replay.outcome.violations[0];
     let lines = super::changes::detail_lines(&stepper.replay, stepper.cursor);
     assert_eq!(
         lines[0],

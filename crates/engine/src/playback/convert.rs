@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use scenario::{ExpectedOutcome, Problem, Statement, old, parse};
 
-use super::executor::{LoadFiles, Options};
-use super::trial::run;
+use super::options::{LoadFiles, Options};
+use super::play::run;
 
 /// Selects the commands that get `try` if they are refused or have no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,23 +1,26 @@
 //! Finishes a scenario: resolves pending commands, compares the output with the transcript, and builds the outcome.
 
+use determinism::Time;
 use invariants::CheckSummary;
 use scenario::document::{Scenario, Statement};
 use scenario::secrets::output_without_secrets;
 use scenario::{Problem, Span};
 use world::Machine;
 
-use super::executor::Options;
+use super::options::Options;
 use super::outcome::{FinalNodeState, Mismatch, ScenarioOutcome};
 use super::pitfalls::{bootstrap_warning, coverage_warnings, storm_warning};
 use super::real_output::{self, matches_line_by_line};
 use super::requirements::IneffectiveCommand;
 use super::scenario_agent::ScenarioAgent;
+use super::sim::Sim;
 use crate::judge::{Judgement, stop_warnings};
 use crate::run::{Echo, Effect, Run};
 
-/// For each executed statement: the length of the journal before it, and what it has printed.
-#[derive(Debug, Default)]
+/// For each played statement: the time and the length of the journal before it, and what it has printed.
+#[derive(Clone, Debug, Default)]
 pub(super) struct StatementOutput {
+    pub(super) times: Vec<Time>,
     pub(super) journal_starts: Vec<usize>,
     pub(super) printed: Vec<Vec<String>>,
 }
@@ -72,19 +75,24 @@ impl ScenarioAgent {
         judgement.notes.clone_from(&self.notes);
         judgement
     }
+}
 
-    pub(super) fn finish(
-        mut self,
-        mut run: Run,
-        scenario: &Scenario,
-        options: &Options,
-        output: StatementOutput,
-    ) -> ScenarioOutcome {
+impl Sim {
+    /// The verdict if the scenario ended now, with no violation attributed to a known bug. The run can continue.
+    pub fn judge(&self) -> Judgement {
+        let (mut run, mut agent) = (self.run.clone(), self.agent.clone());
+        let ineffective = agent.finish_pending_commands(&mut run);
+        agent.judge_end(&run, &ineffective)
+    }
+
+    /// Ends the run, and compares the output of the [played](Self::play) statements with the transcript of `scenario`.
+    pub fn finish(self, scenario: &Scenario, options: &Options) -> ScenarioOutcome {
+        let (mut run, mut agent, output) = (self.run, self.agent, self.played);
         let measurements = crate::Measurements {
-            waits: self.waits.take().unwrap_or_default(),
+            waits: agent.waits.take().unwrap_or_default(),
             ..run.measurements()
         };
-        let ineffective = self.finish_pending_commands(&mut run);
+        let ineffective = agent.finish_pending_commands(&mut run);
         let mut mismatches = Vec::new();
         if options.has_no_overrides() && scenario.has_transcript() {
             mismatches = find_mismatches(scenario, &output.printed, &run);
@@ -97,12 +105,12 @@ impl ScenarioAgent {
             summary = run.check_summary();
         }
         let summary = run.summary_after_starts().unwrap_or(summary);
-        let mut judgement = self.judge_summary(summary, &ineffective);
+        let mut judgement = agent.judge_summary(summary, &ineffective);
         for mismatch in &mismatches {
             let problem = output_mismatch(&mismatch.span, &mismatch.printed);
             judgement.mismatches.push(problem);
         }
-        let mut warnings = self.warnings;
+        let mut warnings = agent.warnings;
         warnings.extend(coverage_warnings(scenario, &run));
         warnings.extend(bootstrap_warning(scenario, &run));
         warnings.extend(storm_warning(judgement.check_summary()));
@@ -110,7 +118,7 @@ impl ScenarioAgent {
             .extend(stop_warnings(&judgement.checks()).map(|message| Problem::new(0..0, message)));
         judgement.warnings.clone_from(&warnings);
         warnings.extend(logged_faults(&judgement));
-        let recorded = self.recorder.map(|recorder| recorder.finish());
+        let recorded = agent.recorder.map(|recorder| recorder.finish());
         let (changes, mut steps) = recorded.unwrap_or_default();
         run.observer_mut()
             .record_final_violations(judgement.check_summary());
@@ -119,20 +127,20 @@ impl ScenarioAgent {
         }
         let observer = run.observer();
         ScenarioOutcome {
-            title: self.title,
+            title: agent.title,
             omitted_events: observer.omitted_events,
             mismatches,
             printed: output.printed,
             began: output.journal_starts,
             failures: judgement.failed_lines().cloned().collect(),
-            stalled_nodes: self.stalled_nodes,
+            stalled_nodes: agent.stalled_nodes,
             warnings,
             ineffective,
             violations: judgement
                 .violations()
                 .map(|entry| entry.violation.clone())
                 .collect(),
-            expected_violations: self.expected.invariants().map(str::to_owned).collect(),
+            expected_violations: agent.expected.invariants().map(str::to_owned).collect(),
             judgement,
             activations: observer.activations().to_vec(),
             hash,

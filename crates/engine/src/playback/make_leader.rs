@@ -10,14 +10,14 @@ use scenario::action::{MessageKind, NodeSelector, Nodes, ProcessAction};
 use scenario::{Problem, Span, Spanned, duration};
 use world::Direction;
 
-use super::executor::Executor;
+use super::sim::Sim;
 use crate::describe;
 use crate::run::{Run, links_between};
 
 /// How long a resumed leader gets to notice that it has lost its followers.
 const RESIGNATION_TIME: Time = Time::from_secs(1);
 
-impl Executor<'_, '_> {
+impl Sim {
     /// Returns when the node is the active controller. If it cannot win, the command has no effect.
     pub(super) fn make_leader(
         &mut self,

@@ -2,8 +2,8 @@
 
 use scenario::{old, parse};
 
-use super::executor::{LoadFiles, Options};
-use super::trial::run;
+use super::options::{LoadFiles, Options};
+use super::play::run;
 
 /// The text to parse in place of `text`. It is marked as version 1 if it has no `version` line, and its transcript fits that version
 /// better than the current one. All positions stay the same.

@@ -10,23 +10,23 @@ use scenario::limits::MAX_TIME;
 use scenario::verbs::time::{Roll, Timing};
 use scenario::{Condition, Problem, Span};
 
-use super::executor::Executor;
 use super::saver::SavePoint;
+use super::sim::Sim;
 use crate::operator::{Host, IsrWait, Operator, Pacing, Purpose, RollOrder};
 use crate::run::{Outcome, Run};
 
 /// One line of a scenario, as the host of an operator.
-struct Line<'e, 'l, 's> {
-    executor: &'e mut Executor<'l, 's>,
+struct Line<'e> {
+    sim: &'e mut Sim,
     span: &'e Span,
     /// The condition that a roll has waited for in vain, and the state at that time.
     timeout: Option<(Condition, String)>,
 }
 
-impl<'l, 's> Executor<'l, 's> {
-    fn line<'e>(&'e mut self, span: &'e Span) -> Line<'e, 'l, 's> {
+impl Sim {
+    fn line<'e>(&'e mut self, span: &'e Span) -> Line<'e> {
         Line {
-            executor: self,
+            sim: self,
             span,
             timeout: None,
         }
@@ -107,24 +107,24 @@ impl<'l, 's> Executor<'l, 's> {
     }
 }
 
-impl Host for Line<'_, '_, '_> {
+impl Host for Line<'_> {
     type Error = Problem;
 
     fn run(&self) -> &Run {
-        &self.executor.run
+        &self.sim.run
     }
 
     fn run_mut(&mut self) -> &mut Run {
-        &mut self.executor.run
+        &mut self.sim.run
     }
 
     fn perform(&mut self, action: Action) -> Result<(), Problem> {
-        let Executor { run, agent, .. } = &mut *self.executor;
+        let Sim { run, agent, .. } = &mut *self.sim;
         agent.perform(run, &action, self.span)?;
         agent.print_output(run);
         // The step of a request ends in `wait`, because a deferred command could replace the last request before the client knows it.
         if !matches!(action, Action::Client(_)) {
-            self.executor.end_step()?;
+            self.sim.end_step()?;
         }
         Ok(())
     }
@@ -136,30 +136,29 @@ impl Host for Line<'_, '_, '_> {
         purpose: Purpose,
     ) -> Result<bool, Problem> {
         if purpose != Purpose::Shutdown {
-            self.executor
-                .check_time(&Timing::RunFor(timeout), self.span)?;
+            self.sim.check_time(&Timing::RunFor(timeout), self.span)?;
         }
         match purpose {
-            Purpose::Optional => self.executor.advance(timeout, Some(condition)),
+            Purpose::Optional => self.sim.advance(timeout, Some(condition)),
             // A limit beyond the end of simulated time is an error only if the shutdown needs it.
             Purpose::Shutdown => {
                 let time_left = MAX_TIME.since(self.run().now());
-                let is_down = (self.executor).advance(timeout.min(time_left), Some(condition))?;
+                let is_down = self.sim.advance(timeout.min(time_left), Some(condition))?;
                 if !is_down && timeout > time_left {
-                    (self.executor).check_time(&Timing::RunFor(timeout), self.span)?;
+                    self.sim.check_time(&Timing::RunFor(timeout), self.span)?;
                 }
                 Ok(is_down)
             }
             // Requests of other lines can be open too.
             Purpose::Response => {
-                self.executor.end_step()?;
-                let Executor { run, agent, .. } = &mut *self.executor;
+                self.sim.end_step()?;
+                let Sim { run, agent, .. } = &mut *self.sim;
                 run.advance(run.now() + timeout, agent, |run| {
                     run.requests.awaited_response().is_some()
                 })
             }
             Purpose::Quorum | Purpose::CatchUp | Purpose::Brokers | Purpose::Settling => {
-                let Executor { run, agent, .. } = &mut *self.executor;
+                let Sim { run, agent, .. } = &mut *self.sim;
                 let failure = run.wait(condition, timeout, None, agent)?.err();
                 self.timeout = failure.map(|message| (condition.clone(), message));
                 Ok(self.timeout.is_none())
@@ -169,12 +168,12 @@ impl Host for Line<'_, '_, '_> {
 
     fn sleep(&mut self, length: Time) -> Result<(), Problem> {
         // The client may just have closed a connection.
-        self.executor.end_step()?;
-        self.executor.advance(length, None).map(drop)
+        self.sim.end_step()?;
+        self.sim.advance(length, None).map(drop)
     }
 }
 
-impl Executor<'_, '_> {
+impl Sim {
     /// The running nodes in the order of their restarts. Reports the others.
     fn nodes_to_roll(&mut self, roll: &Roll, span: &Span) -> Vec<NodeId> {
         let nodes = &roll.nodes;

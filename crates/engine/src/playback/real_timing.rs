@@ -8,10 +8,10 @@ use itertools::Itertools as _;
 use scenario::action::Declaration;
 use scenario::{Command, Scenario, ScenarioLine};
 
-use super::executor::{LoadFiles, Options};
+use super::options::{LoadFiles, Options};
 use super::outcome::{Mismatch, ScenarioOutcome};
+use super::play::run;
 use super::real_output::{normalize, normalize_like};
-use super::trial::run;
 
 const MAX_SCHEDULES: u64 = 64;
 

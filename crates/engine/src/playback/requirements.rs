@@ -103,6 +103,10 @@ impl Requirements {
         self.by_position.insert(0, ExpectedOutcome::Any);
     }
 
+    pub(super) fn is_admin_line(&self, span: &Span) -> bool {
+        self.requests.contains(&span.start) && !self.request_times.contains_key(&span.start)
+    }
+
     pub(super) fn expects_refusal(&self, span: &Span) -> bool {
         self.by_position.get(&span.start) == Some(&ExpectedOutcome::Refusal)
     }

@@ -137,7 +137,7 @@ impl Agent for ScenarioAgent {
     }
 }
 
-/// The error for an exceeded limit. The executor adds the position of the current command.
+/// The error for an exceeded limit. `Sim::execute` adds the position of the current command.
 fn limit_error(message: String) -> Result<(), Problem> {
     Err(Problem::new(0..0, message).with_suggestion("docs/limits.md lists the main limits"))
 }

@@ -4,7 +4,8 @@ use scenario::action::{Action, ProcessAction};
 use scenario::{Command, Problem, Scenario};
 
 use super::commands::as_format;
-use super::executor::{Executor, LoadFiles, Options};
+use super::options::{LoadFiles, Options};
+use super::sim::Sim;
 
 /// What Kafka refuses before any process starts.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,8 +20,8 @@ pub fn set_up_refusal(
     options: &Options,
     load: &mut LoadFiles<'_>,
 ) -> Option<SetUpRefusal> {
-    let mut executor = match Executor::new(scenario, options, load) {
-        Ok(executor) => executor,
+    let mut sim = match Sim::unchecked(scenario, options, load) {
+        Ok(sim) => sim,
         Err(problem) => return Some(SetUpRefusal::Configuration(problem)),
     };
     for statement in scenario.statements() {
@@ -31,13 +32,13 @@ pub fn set_up_refusal(
             break;
         }
         // The storage tool reads the configuration by the rules of its own release.
-        if let Err(problem) = executor.execute(statement) {
+        if let Err(problem) = sim.execute(statement) {
             return as_format(command).map(|_| SetUpRefusal::Configuration(problem));
         }
     }
-    let mut refused = executor.agent.finish_pending_commands(&mut executor.run);
+    let mut refused = sim.agent.finish_pending_commands(&mut sim.run);
     refused.retain(super::IneffectiveCommand::is_refused_format);
-    let judgement = executor.agent.judge(&executor.run, &[]);
+    let judgement = sim.agent.judge(&sim.run, &[]);
     let is_sound = judgement.violations().next().is_none();
     let first = refused.into_iter().next().filter(|_| is_sound)?;
     Some(SetUpRefusal::Format(first.problem))

@@ -16,7 +16,7 @@ use crate::run::Run;
 #[non_exhaustive]
 pub struct InstantActivity {
     pub at: Time,
-    /// The [mark](super::continued::Continuation::mark_activity) with which this part begins.
+    /// The [mark](super::Sim::mark_activity) with which this part begins.
     pub mark: Option<usize>,
     /// The entries that it has added to the journal.
     pub journal: Range<usize>,

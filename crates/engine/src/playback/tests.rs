@@ -224,8 +224,7 @@ fn properties_that_depend_on_each_other_are_validated_by_the_next_start() {
 
 #[test]
 fn a_value_that_no_release_accepts_is_refused_at_once() {
-    let mut load = no_files;
-    let mut session = super::Session::begin("controllers 1\nformat 1\n", &mut load).unwrap();
-    let result = session.execute("set controller.quorum.fetch.timeout.ms soon");
+    let mut sim = super::Sim::begin("controllers 1\nformat 1\n").unwrap();
+    let result = sim.enter("set controller.quorum.fetch.timeout.ms soon", &mut no_files);
     assert!(result.is_err());
 }

@@ -5,7 +5,7 @@ use scenario::action::{Action, ProcessAction};
 use scenario::verbs::time::Timing;
 use scenario::{Command, Span};
 
-use super::executor::Executor;
+use super::sim::Sim;
 
 /// Whether the cluster decides how long a command takes. The lines inside `repeat` are measured one by one.
 fn is_wait(command: &Command) -> bool {
@@ -26,7 +26,7 @@ pub(super) struct Lap {
     failure_count: usize,
 }
 
-impl Executor<'_, '_> {
+impl Sim {
     /// Returns `None` if the run is not measured, or if the command does not wait.
     pub(super) fn begin_lap(&self, command: &Command, span: &Span) -> Option<Lap> {
         (self.agent.waits.is_some() && is_wait(command)).then(|| Lap {

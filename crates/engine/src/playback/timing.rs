@@ -6,10 +6,10 @@ use scenario::limits::MAX_TIME;
 use scenario::verbs::time::{ELECTION_TIMEOUT, ElseInvariant, Timing};
 use scenario::{Command, Condition, Problem, Span, duration};
 
-use super::executor::Executor;
 use super::scenario_agent::Trigger;
+use super::sim::Sim;
 
-impl Executor<'_, '_> {
+impl Sim {
     pub(super) fn execute_timing(&mut self, timing: &Timing, span: &Span) -> Result<(), Problem> {
         self.check_time(timing, span)?;
         if let Timing::At(_, command) | Timing::After(_, command) | Timing::When(_, command) =

@@ -13,12 +13,12 @@ use scenario::verbs::time::WriteUntil;
 use scenario::{Condition, Problem, Span, Spanned};
 use world::{AdminRequest, AdminResponse};
 
-use super::executor::Executor;
 use super::saver::SavePoint;
+use super::sim::Sim;
 
 const BATCH_TIMEOUT: Time = Time::from_secs(30);
 
-impl Executor<'_, '_> {
+impl Sim {
     /// Submits the batches to the active controller in order. Each loaded file is one batch: a sequence of encoded
     /// records, each prefixed with its length as a big-endian `u32`.
     pub(super) fn write(
@@ -34,7 +34,7 @@ impl Executor<'_, '_> {
         };
         let problem =
             |why: String| Problem::new(path.span.clone(), format!("cannot be written: {why}"));
-        let files = (self.load)(&path.value).map_err(&problem)?;
+        let files = self.files_at(&path.value).map_err(&problem)?;
         let batches = files.iter().map(|(name, bytes)| {
             decode_records(bytes).map_err(|why| problem(format!("batch {name}: {why}")))
         });

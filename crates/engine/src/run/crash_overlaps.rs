@@ -69,6 +69,13 @@ pub enum EditKind {
     },
 }
 
+impl super::Run {
+    /// Where injected crashes have overlapped commands so far. A search replaces the value to ask for more.
+    pub fn overlaps_mut(&mut self) -> &mut CrashOverlaps {
+        &mut self.effects.overlaps
+    }
+}
+
 impl CrashOverlaps {
     /// A value that also collects [`Self::outages`].
     pub fn with_outages() -> Self {

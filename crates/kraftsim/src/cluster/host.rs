@@ -51,11 +51,11 @@ impl Host for Script<'_> {
     type Error = Problem;
 
     fn run(&self) -> &Run {
-        self.cluster.session.run()
+        &self.cluster.sim.run
     }
 
     fn run_mut(&mut self) -> &mut Run {
-        self.cluster.session.run_mut()
+        &mut self.cluster.sim.run
     }
 
     fn perform(&mut self, action: Action) -> Result<(), Problem> {

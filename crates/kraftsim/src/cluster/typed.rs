@@ -114,7 +114,7 @@ impl Cluster {
     /// If an invariant is violated, if a format or a start is refused, or if the action has no effect, such as a crash of the leader
     /// while there is no leader.
     pub fn apply(&mut self, action: Action) -> Result<(), Error> {
-        let warning_count = self.session.warnings().len();
+        let warning_count = self.sim.warnings().len();
         let result = match action {
             Action::Format(nodes, release) => self.format(&nodes.to_string(), release),
             Action::Start(nodes, release) => self.start(&nodes.to_string(), release),
@@ -127,11 +127,11 @@ impl Cluster {
             Action::RunFor(length) => self.run_for(length).map(|()| Vec::new()),
         };
         let warning = self
-            .session
+            .sim
             .warnings()
             .get(warning_count)
             .filter(|_| !matches!(action, Action::Roll(_)));
-        let warning = warning.or(self.session.ineffective()).cloned();
+        let warning = warning.or(self.sim.ineffective()).cloned();
         self.check_result(result.and(warning.map_or(Ok(()), Err)))
     }
 
@@ -189,11 +189,11 @@ impl Cluster {
 
     /// Fails if an invariant was violated, an expectation failed or a safety check stopped, at any time of the run.
     pub fn check(&self) -> Result<(), Error> {
-        self.session.run().check_drivers()?;
+        self.sim.run.check_drivers()?;
         self.check_violations()?;
-        let stop = self.session.judge().stopped_checks().next();
+        let stop = self.sim.judge().stopped_checks().next();
         let stop = stop.map(|skip| Doubt::from(skip).to_string());
-        let failure = self.session.failures().first().cloned();
+        let failure = self.sim.failures().first().cloned();
         let failure = failure.or(stop.map(|message| Problem::new(0..0, message)));
         Ok(failure.map_or(Ok(()), Err)?)
     }
@@ -204,7 +204,7 @@ impl Cluster {
     /// Failures are attributed to known Kafka bugs by replaying [`Self::scenario`]. If the replay differs from this run, for example
     /// after [`Self::propose`], no failure is attributed. An injected bug that has not changed the run leaves it without a verdict.
     pub fn judge(&self, policy: Policy) -> Judgement {
-        let mut judgement = self.session.judge();
+        let mut judgement = self.sim.judge();
         self.mark_as_read(&judgement);
         let declared = std::mem::replace(&mut judgement.policy, policy);
         let policy = &mut judgement.policy;
@@ -230,7 +230,7 @@ impl Cluster {
     }
 
     fn is_replayed_by(&self, scenario: &scenario::Scenario) -> bool {
-        let world = self.session.world();
+        let world = self.sim.run.world();
         let stop = StopRule::Stuck(world.now());
         run_until(scenario, &Options::default(), stop, &mut no_files)
             .is_ok_and(|trial| trial.run.world().hash() == world.hash())
@@ -239,16 +239,16 @@ impl Cluster {
     pub(super) fn attribute(&self, judgement: &mut Judgement) {
         if judgement.needs_causes()
             && let Ok(scenario) = parse(self.scenario())
-            && (self.session.run().has_real_node() || self.is_replayed_by(&scenario))
+            && (self.sim.run.has_real_node() || self.is_replayed_by(&scenario))
         {
             ScenarioInputs::new(&scenario, &Options::default(), &InputFiles::new())
-                .attribute(judgement, self.session.world().events());
+                .attribute(judgement, self.sim.run.world().events());
         }
     }
 
     /// Fails for the first violation that is neither expected nor accepted.
     fn check_violations(&self) -> Result<(), Error> {
-        let mut judgement = self.session.judge();
+        let mut judgement = self.sim.judge();
         self.mark_as_read(&judgement);
         if judgement.policy.accepted != Policy::default().accepted
             || judgement.with_status(Status::Expected).next().is_some()
@@ -263,8 +263,8 @@ impl Cluster {
 
     /// Returns `result`, unless a JVM driver failed or an invariant was violated. Those come first, as the likely cause of other errors.
     fn check_result<T>(&self, result: Result<T, Problem>) -> Result<T, Error> {
-        self.session.run().check_drivers()?;
-        if self.session.unexpected_violations().next().is_some() {
+        self.sim.run.check_drivers()?;
+        if self.sim.unexpected_violations().next().is_some() {
             self.check_violations()?;
         }
         Ok(result?)

@@ -27,7 +27,7 @@ impl Drop for Cluster {
             !read.contains(&identity(entry))
                 && entry.violation.breach.exit_justification().is_none()
         };
-        let mut judgement = self.session.judge();
+        let mut judgement = self.sim.judge();
         if judgement
             .violations_and_repeats()
             .any(|entry| is_unread(&entry))

@@ -1,6 +1,7 @@
 //! `admin` waits, retries and gives up as Kafka's admin client does, and `stable` waits for what a request needs.
 
-use engine::playback::{History, no_files};
+use engine::playback::{Sim, no_files};
+use engine::run::Echo;
 use kraftsim::{Cluster, EventData, QuorumKind, Release, ScenarioOutcome};
 use scenario::{check, parse};
 
@@ -230,8 +231,8 @@ fn the_debugger_replays_a_request_that_timed_out() {
     let text = &format!(
         "{STABLE_QUORUM}pause leader\nadmin set-credential alice SCRAM-SHA-256\nexpect response NONE\n"
     );
-    let history = History::of(&parse(text).unwrap(), &mut no_files).unwrap();
-    let outcome = history.outcome();
+    let (history, outcome) =
+        Sim::rewindable(&parse(text).unwrap(), Echo::Masked, &mut no_files).unwrap();
     let stops = history.stops().iter().enumerate();
     let mut responses = stops.filter(|(_, stop)| {
         let mut entries = outcome.journal[stop.entries.clone()].iter();

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::tier::{by_tier, sample, scaled};
 use determinism::{Rng, Time};
-use engine::playback::{Session, no_files};
+use engine::playback::{Sim, no_files};
 use engine::run::Run;
 use kraftsim::Release;
 use scenario::action::{Action, NetworkAction, Nodes, ProcessAction};
@@ -52,26 +52,25 @@ fn run_until(script: &[Command], end: Time) -> Result<Run, Problem> {
     let is_declaration = |command: &&Command| matches!(command, Command::Declaration(_));
     let header: Vec<_> = script.iter().take_while(is_declaration).cloned().collect();
     let text = Scenario::from_commands("", &header).to_string();
-    let mut load = no_files;
-    let mut session = Session::begin(&text, &mut load)?;
+    let mut sim = Sim::begin(&text)?;
     let never = Condition::all([Fact::Writable, Fact::Down(Nodes::all())]);
     for command in &script[header.len()..] {
-        let left = end.since(session.run().now().min(end));
+        let left = end.since(sim.run.now().min(end));
         match command {
             _ if left == Time::ZERO => break,
             Command::Timing(Timing::At(at, _)) if *at >= end => {}
             Command::Timing(Timing::RunFor(length) | Timing::RunWhile(_, length, _)) => {
-                session.poll(&never, left.min(*length))?;
+                sim.poll(&never, left.min(*length))?;
             }
             Command::Timing(Timing::RunUntil(condition, within, _)) => {
-                session.poll(condition, left.min(*within))?;
+                sim.poll(condition, left.min(*within))?;
             }
             Command::Assertion(_) => {}
-            _ => drop(session.execute(&command.to_string())?),
+            _ => drop(sim.enter(&command.to_string(), &mut no_files)?),
         }
     }
-    session.execute("disarm all\nclock all steady")?;
-    Ok(session.run().clone())
+    sim.enter("disarm all\nclock all steady", &mut no_files)?;
+    Ok(sim.run)
 }
 
 /// What must not change in a stable cluster, as the leader sees it, by name.

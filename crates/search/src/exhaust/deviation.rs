@@ -15,8 +15,9 @@ use scenario::action::{
 use strum::VariantArray;
 use world::{Machine, TraceEvent, TraceOptions};
 
-use super::bounds::{Budget, Kind};
-use crate::workload::{Cluster, selector};
+use super::bounds::Kind;
+use super::walk::State;
+use crate::workload::{Director, selector};
 
 /// The maximum delay of a message. After this time, its request has timed out as if it were lost.
 const MAX_DELAY: Time = Time::from_secs(2);
@@ -66,18 +67,19 @@ impl SentMessage {
 }
 
 /// The time of the next event or restart.
-pub(super) fn next_instant(cluster: &Cluster) -> Option<Time> {
-    let times = [cluster.run.world().next_at(), cluster.director.next_at()];
+pub(super) fn next_instant(state: &State) -> Option<Time> {
+    let times = [state.sim.run.world().next_at(), state.director.next_at()];
     times.into_iter().flatten().min()
 }
 
-fn clone_with_tracing(cluster: &Cluster) -> Cluster {
-    let mut probe = cluster.clone();
-    probe.run.record_trace(TraceOptions {
+/// A copy of the run and its director, without the scenario's checks.
+fn clone_with_tracing(state: &State) -> (Run, Director) {
+    let mut probe = state.sim.run.clone();
+    probe.record_trace(TraceOptions {
         messages: true,
         ..TraceOptions::default()
     });
-    probe
+    (probe, state.director.clone())
 }
 
 pub(super) struct Lookahead {
@@ -88,19 +90,22 @@ pub(super) struct Lookahead {
 
 /// Lists the deviations that fit the budget. Only the nodes in `last_active_nodes`, which wrote or sent in the last instant, can
 /// crash or time out immediately: for any other node, the result would be indistinguishable from an earlier deviation.
-pub(super) fn look_ahead(
-    cluster: &Cluster,
-    last_active_nodes: &[NodeId],
-    budget: Budget,
-) -> Lookahead {
-    let mut probe = clone_with_tracing(cluster);
-    let journal_position = probe.run.observer().journal().len();
-    let next = next_instant(cluster).unwrap_or(cluster.run.now());
-    probe.advance(next, |_| false);
-    let entries = &probe.run.observer().journal()[journal_position..];
-    let sent = sent_messages(&probe.run, entries);
+pub(super) fn look_ahead(state: &State, last_active_nodes: &[NodeId]) -> Lookahead {
+    let budget = state.budget;
+    let (mut probe, mut director) = clone_with_tracing(state);
+    let journal_position = probe.observer().journal().len();
+    let next = next_instant(state).unwrap_or(state.now());
+    let _ = probe.advance(next, &mut director, |_| false);
+    let entries = &probe.observer().journal()[journal_position..];
+    let sent = sent_messages(&probe, entries);
     let (mut deviations, mut active_nodes) = (Vec::new(), Vec::new());
-    for (before, after) in cluster.machines().zip(probe.machines()) {
+    for (before, after) in state
+        .sim
+        .run
+        .world()
+        .machines()
+        .zip(probe.world().machines())
+    {
         let node = before.id();
         let [old, new] = [before, after].map(|machine| machine.disk().operations());
         let operations = new.saturating_sub(old) as u32;
@@ -117,7 +122,7 @@ pub(super) fn look_ahead(
             deviations.push(early_timeout(before));
         }
         for message in outgoing() {
-            let delays = reordering_delays(cluster, *message, budget.remaining(Kind::Reordering));
+            let delays = reordering_delays(state, *message, budget.remaining(Kind::Reordering));
             deviations.extend(message_faults(*message, delays));
         }
     }
@@ -218,16 +223,16 @@ pub(super) fn sent_messages(run: &Run, entries: &[JournalEntry]) -> Vec<SentMess
 
 /// Returns up to `count` delays, each of which lets one more message or timeout at the receiver overtake `message`. Events of other
 /// nodes are ignored, because they commute with the delivery.
-fn reordering_delays(cluster: &Cluster, message: SentMessage, count: u32) -> Vec<Time> {
+fn reordering_delays(state: &State, message: SentMessage, count: u32) -> Vec<Time> {
     if count == 0 {
         return Vec::new();
     }
-    let mut probe = clone_with_tracing(cluster);
-    probe.act(message.hold_back());
-    let mut journal_position = probe.run.observer().journal().len();
-    let mut events = probe.run.world().events();
+    let (mut probe, mut director) = clone_with_tracing(state);
+    director.act_at(probe.now(), message.hold_back());
+    let mut journal_position = probe.observer().journal().len();
+    let mut events = probe.world().events();
     let mut overtakers = Overtakers::of(message);
-    probe.advance(message.arrives + MAX_DELAY, |run| {
+    let _ = probe.advance(message.arrives + MAX_DELAY, &mut director, |run| {
         let journal = run.observer().journal();
         let entries = &journal[std::mem::replace(&mut journal_position, journal.len())..];
         let is_event = std::mem::replace(&mut events, run.world().events()) != run.world().events();

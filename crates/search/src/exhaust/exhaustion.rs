@@ -1,9 +1,9 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::PendingChecks;
 use engine::judge::{AcceptedBugs, AddedFaults, Policy};
 use engine::playback::Options;
+use engine::run::Run;
 use records::NodeId;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, Problem, Scenario, Spanned};
@@ -17,9 +17,8 @@ use super::result::SearchResult;
 use super::start::{MAX_TASKS, Start, StartError, expectation, trailing_expectations_start};
 use super::walk::{Reductions, State, Walk};
 use crate::InputFiles;
-use crate::shrink::file_loader;
 use crate::timeouts::ALL_TIMEOUTS;
-use crate::workload::{Cluster, Supervision};
+use crate::workload::{Director, Supervision};
 
 /// The number of steps between two stored states. A long path has too many states to keep them all.
 const STORED_STATE_INTERVAL: usize = 32;
@@ -93,17 +92,14 @@ impl ExhaustiveSearch {
     fn from_end_of(mut inputs: Inputs, bounds: Bounds) -> Result<Self, StartError> {
         let expectations = split_trailing_expectations(&mut inputs.scenario);
         let mut causes = Causes::default();
-        let (run, mut pending_checks, mut warnings) = PendingChecks::after(
-            &inputs.scenario,
-            (&inputs.options, &inputs.policy),
-            &mut file_loader(&inputs.files),
-            |judgement, events| {
-                if inputs.accepts_bugs() {
-                    causes.attribute(&inputs, (judgement, events), || inputs.scenario.clone());
-                }
-            },
-        )
-        .map_err(StartError::Scenario)?;
+        let mut sim = inputs.sim()?;
+        let warnings = sim.hand_over(&inputs.scenario, |judgement, events| {
+            if inputs.accepts_bugs() {
+                causes.attribute(&inputs, (judgement, events), || inputs.scenario.clone());
+            }
+        });
+        let mut warnings = warnings.map_err(StartError::Scenario)?;
+        let run = &sim.run;
         // These lines are checked at the end of each path, but `follower` must mean one node where they are written.
         for line in &expectations {
             if let Some(moved) = run.moved_role(&line.value.selectors(), &line.span, usize::MAX) {
@@ -116,24 +112,21 @@ impl ExhaustiveSearch {
             _ => (machine.id(), machine.rules().release),
         };
         let releases = run.world().machines().map(release).collect();
-        let mut cluster = Cluster::from_run(run, Vec::new(), releases, Supervision::RestartKilled);
-        cluster.advance(start_time, |run| {
-            pending_checks.check_never(run);
-            false
-        });
-        cluster.director.restart_delay = bounds.restart_after;
-        let mut goal = Goal::of(&cluster.run);
+        let mut director = Director::new(run, releases, Supervision::RestartKilled, Vec::new());
+        sim.advance_with(&mut director, start_time, |_| false);
+        director.restart_delay = bounds.restart_after;
+        let mut goal = Goal::of(&sim.run);
         if inputs.accepts_bugs() {
             goal.allow_exits();
         }
-        if !goal.is_reachable(&cluster.run) {
+        if !goal.is_reachable(&sim.run) {
             return Err(StartError::NoMajority);
         }
-        let started = start_stopped_nodes(&mut cluster);
+        let started = start_stopped_nodes(&sim.run, &mut director);
         let state = State {
-            last_active_nodes: cluster.ids(),
-            cluster,
-            pending_checks,
+            last_active_nodes: sim.run.world().machines().map(world::Machine::id).collect(),
+            sim,
+            director,
             budget: Budget::new(bounds, 0),
             deviations: Vec::new(),
             last_deviation: start_time,
@@ -177,8 +170,8 @@ impl ExhaustiveSearch {
     /// The environment of every path. Its times are those that the scenario's seed draws, and the search does not vary them.
     pub fn environment(&self) -> world::Environment {
         match &self.paths {
-            Paths::Walked(walks) => walks.stored_states[0].cluster.run.world().environment(),
-            Paths::Replayed(replays) => replays.start.run().world().environment(),
+            Paths::Walked(walks) => walks.stored_states[0].sim.run.world().environment(),
+            Paths::Replayed(replays) => replays.start.run.world().environment(),
         }
     }
 
@@ -268,10 +261,9 @@ impl Walks {
         let end = state.now() + ALL_TIMEOUTS;
         state.advance(end, |_| false);
         state.record_time_until(end);
-        let (run, checks) = (&mut state.cluster.run, &mut state.pending_checks);
-        let mut unfired_faults = run.unfired_faults();
-        checks.close(run, expectations);
-        let mut judgement = checks.judge(run, AddedFaults::None);
+        let mut unfired_faults = state.sim.run.unfired_faults();
+        state.sim.close(expectations);
+        let mut judgement = state.sim.judge_with(AddedFaults::None);
         if inputs.accepts_bugs() {
             state.attribute(inputs, &mut self.causes, &mut judgement);
             self.causes = std::mem::take(&mut self.causes).into_fault_free();
@@ -288,18 +280,22 @@ impl Walks {
     }
 }
 
-fn start_stopped_nodes(cluster: &mut Cluster) -> Vec<NodeId> {
-    let stopped = cluster.stopped_ids();
+fn start_stopped_nodes(run: &Run, director: &mut Director) -> Vec<NodeId> {
+    let stopped = run
+        .world()
+        .machines()
+        .filter(|machine| machine.process().is_none());
+    let stopped: Vec<NodeId> = stopped.map(world::Machine::id).collect();
     // Delay the start, so that the search can schedule a crash during startup.
-    let at = cluster.run.now() + Time::from_millis(1);
+    let at = run.now() + Time::from_millis(1);
     for id in &stopped {
-        cluster.director.start_at(at, *id);
+        director.start_at(at, *id);
     }
     stopped
 }
 
 fn step(state: &mut State) {
-    let active_nodes = look_ahead(&state.cluster, &[], state.budget).active_nodes;
+    let active_nodes = look_ahead(state, &[]).active_nodes;
     state.step(active_nodes);
 }
 

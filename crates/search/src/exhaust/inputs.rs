@@ -1,12 +1,14 @@
 //! [`Inputs`]: what all paths of a search share, and [`Causes`]: the known bugs behind their violations.
 
 use engine::judge::{AcceptedBugs, JudgedViolation, Judgement, Policy, Status};
-use engine::playback::Options;
+use engine::playback::{Options, Sim};
 use invariants::Violation;
 use scenario::{Command, ExpectedOutcome, Scenario, ScenarioLine, Statement};
 
+use super::start::StartError;
 use crate::InputFiles;
 use crate::inputs::ScenarioInputs;
+use crate::shrink::file_loader;
 
 #[derive(Clone, Debug)]
 pub(super) struct Inputs {
@@ -18,6 +20,14 @@ pub(super) struct Inputs {
 }
 
 impl Inputs {
+    /// The cluster of the scenario, before its first line.
+    pub(super) fn sim(&self) -> Result<Sim, StartError> {
+        let sim = Sim::new(&self.scenario, &self.options, &mut file_loader(&self.files));
+        Ok(sim
+            .map_err(StartError::Scenario)?
+            .under(self.policy.clone()))
+    }
+
     /// Whether the user has accepted a known bug. Only a rerun of a whole path can then tell whether its violation is a failure.
     pub(super) fn accepts_bugs(&self) -> bool {
         match &self.policy.accepted {

@@ -1,7 +1,7 @@
 //! [`Playthrough`]: runs the later lines of a scenario with the faults of one path, and then checks that the cluster recovers.
 
 use determinism::Time;
-use engine::Continuation;
+use engine::playback::Sim;
 use engine::run::Run;
 use records::NodeId;
 use scenario::action::{Nodes, ProcessAction};
@@ -107,104 +107,96 @@ impl<'a> Playthrough<'a> {
     }
 
     /// Runs the part of the path in which faults are tried: the steps, and the time until the cluster has settled.
-    pub(super) fn play(&mut self, cluster: &mut Continuation<'_, '_, '_>) {
-        self.stuck = self.try_play(cluster).err();
+    pub(super) fn play(&mut self, sim: &mut Sim) {
+        self.stuck = self.try_play(sim).err();
     }
 
-    fn try_play(&mut self, cluster: &mut Continuation<'_, '_, '_>) -> Result<(), Problem> {
-        self.inject(cluster, None)?;
+    fn try_play(&mut self, sim: &mut Sim) -> Result<(), Problem> {
+        self.inject(sim, None)?;
         while self.next_step < self.plan.steps_in_place {
-            self.step(cluster)?;
+            self.step(sim)?;
         }
-        self.start_stopped_nodes(cluster)?;
-        let now = cluster.run().now();
+        self.start_stopped_nodes(sim)?;
+        let now = sim.run.now();
         if now < self.plan.window_end {
             let rest = Timing::RunFor(self.plan.window_end.since(now));
-            self.add(cluster, rest.into())?;
+            self.add(sim, rest.into())?;
         }
         let settled = [Fact::Stable, Fact::RequestsCompleted].into_iter();
         let wait = Wait::with_restarts(Condition::all(settled.filter(|_| self.plan.settles)));
-        self.has_settled = self.wait(cluster, &wait)?;
-        self.stable_at = cluster.run().now();
+        self.has_settled = self.wait(sim, &wait)?;
+        self.stable_at = sim.run.now();
         while self.next_step < self.plan.steps.len() {
-            self.step(cluster)?;
+            self.step(sim)?;
         }
         Ok(())
     }
 
     /// Injects the faults that precede this step, or else plans those that have a time.
-    fn inject(
-        &mut self,
-        cluster: &mut Continuation<'_, '_, '_>,
-        step: Option<usize>,
-    ) -> Result<(), Problem> {
+    fn inject(&mut self, sim: &mut Sim, step: Option<usize>) -> Result<(), Problem> {
         if let Some(step) = step {
-            cluster.mark_activity(step);
+            sim.mark_activity(step);
         }
         for fault in self.faults.iter().filter(|fault| fault.step == step) {
             self.added.push((self.next_step, fault.command()));
             let at = step.is_none().then_some(fault.at);
-            cluster.inject(at, &fault.deviation.action, self.plan.restart_after)?;
+            sim.inject(at, &fault.deviation.action, self.plan.restart_after)?;
         }
         Ok(())
     }
 
-    fn step(&mut self, cluster: &mut Continuation<'_, '_, '_>) -> Result<(), Problem> {
+    fn step(&mut self, sim: &mut Sim) -> Result<(), Problem> {
         let (step, index) = (&self.plan.steps[self.next_step], self.next_step);
         let before = if self.faults.is_empty() {
-            Readiness::of(cluster.run())
+            Readiness::of(&sim.run)
         } else {
             step.fault_free.before
         };
-        let is_disturbed = self.has_fault_since(self.stable_at, cluster.run());
-        if self.has_fault_since(Time::ZERO, cluster.run())
-            && let Some(wait) = step.wait(cluster.run(), &cluster.killed_nodes(), is_disturbed)
+        let is_disturbed = self.has_fault_since(self.stable_at, &sim.run);
+        if self.has_fault_since(Time::ZERO, &sim.run)
+            && let Some(wait) = step.wait(&sim.run, &sim.killed_nodes(), is_disturbed)
         {
             let added_count = self.added.len();
-            if self.wait(cluster, &wait)? && before == Readiness::Stable {
-                self.stable_at = cluster.run().now();
+            if self.wait(sim, &wait)? && before == Readiness::Stable {
+                self.stable_at = sim.run.now();
             }
             self.has_waited |= self.added.len() > added_count;
         }
         if index < self.plan.steps_in_place {
-            self.inject(cluster, Some(index))?;
+            self.inject(sim, Some(index))?;
         }
         // A new leader refuses some requests until every node has reported to it. An operator would wait, and try again.
         let may_retry = matches!(step.command(), Command::Timing(Timing::Admin(_)))
             && !step.fault_free.is_refused
             && !self.faults.is_empty();
         self.next_step += 1;
-        let is_refused = cluster.execute_statement(&step.statement, may_retry)?;
+        let is_refused = sim.attempt(&step.statement, may_retry)?;
         if is_refused && may_retry {
-            self.retry(cluster, step)?;
+            self.retry(sim, step)?;
         }
-        let stopped = stopped_nodes(cluster);
+        let stopped = stopped_nodes(sim);
         self.met.push(FaultFree {
             before,
             is_refused,
             down_count: stopped.len(),
         });
         match step.missed_start(stopped) {
-            Some(start) if !self.faults.is_empty() => self.add(cluster, start),
+            Some(start) if !self.faults.is_empty() => self.add(sim, start),
             _ => Ok(()),
         }
     }
 
     /// Repeats a refused `admin` line. In the script, the first attempt is the added one.
-    fn retry(
-        &mut self,
-        cluster: &mut Continuation<'_, '_, '_>,
-        step: &Step,
-    ) -> Result<(), Problem> {
+    fn retry(&mut self, sim: &mut Sim, step: &Step) -> Result<(), Problem> {
         self.next_step -= 1;
         self.added.push((self.next_step, step.command().clone()));
         // Once `stable` has held again, the fault is no excuse, and nothing changes before the second attempt.
-        if self.has_fault_since(self.stable_at, cluster.run()) {
-            self.wait(cluster, &Wait::with_restarts(Fact::Stable.into()))?;
+        if self.has_fault_since(self.stable_at, &sim.run) {
+            self.wait(sim, &Wait::with_restarts(Fact::Stable.into()))?;
         }
         self.has_waited = true;
         self.next_step += 1;
-        cluster.execute_statement(&step.statement, false).map(drop)
+        sim.attempt(&step.statement, false).map(drop)
     }
 
     fn has_fault_since(&self, since: Time, run: &Run) -> bool {
@@ -212,33 +204,25 @@ impl<'a> Playthrough<'a> {
         times.any(|at| (since..=run.now()).contains(&at))
     }
 
-    fn add(
-        &mut self,
-        cluster: &mut Continuation<'_, '_, '_>,
-        command: Command,
-    ) -> Result<(), Problem> {
+    fn add(&mut self, sim: &mut Sim, command: Command) -> Result<(), Problem> {
         self.added.push((self.next_step, command.clone()));
         let line = Inputs::added_line(command);
-        cluster.execute_statement(&line, false).map(drop)
+        sim.attempt(&line, false).map(drop)
     }
 
     /// Returns whether the condition holds. A timeout is left to the later lines and to the final checks, which say what is wrong.
-    fn wait(
-        &mut self,
-        cluster: &mut Continuation<'_, '_, '_>,
-        wait: &Wait,
-    ) -> Result<bool, Problem> {
-        let within = LIVENESS_BOUND + self.plan.restart_after + cluster.run().long_start();
+    fn wait(&mut self, sim: &mut Sim, wait: &Wait) -> Result<bool, Problem> {
+        let within = LIVENESS_BOUND + self.plan.restart_after + sim.run.long_start();
         // Another process can be killed during the wait.
         for _ in 0..=self.faults.len() {
-            let killed = cluster.killed_nodes().into_iter();
+            let killed = sim.killed_nodes().into_iter();
             let killed = killed.filter(|_| wait.for_restarts);
             let mut condition = Condition::all(killed.map(|id| Fact::Running(Nodes::single(id))));
             condition.clauses.extend(wait.condition.clauses.clone());
-            if condition.clauses.is_empty() || cluster.run().holds(&condition) {
+            if condition.clauses.is_empty() || sim.run.holds(&condition) {
                 break;
             }
-            if !cluster.try_wait(&condition, within)? {
+            if !sim.try_wait(&condition, within)? {
                 self.added
                     .push((self.next_step, Timing::RunFor(within).into()));
                 return Ok(false);
@@ -249,64 +233,62 @@ impl<'a> Playthrough<'a> {
         Ok(true)
     }
 
-    fn start_stopped_nodes(
-        &mut self,
-        cluster: &mut Continuation<'_, '_, '_>,
-    ) -> Result<(), Problem> {
-        self.inject(cluster, Some(self.next_step))?;
-        self.started = stopped_nodes(cluster);
+    fn start_stopped_nodes(&mut self, sim: &mut Sim) -> Result<(), Problem> {
+        self.inject(sim, Some(self.next_step))?;
+        self.started = stopped_nodes(sim);
         if self.started.is_empty() {
             return Ok(());
         }
         // A `never` line may be about one of these nodes.
         if self.next_step == self.plan.steps.len() {
-            cluster.stop_watching(|_| true);
+            sim.stop_watching(|_| true);
         }
         let start = ProcessAction::Start(Nodes::from_ids(self.started.clone()), None);
-        self.add(cluster, start.into())
+        self.add(sim, start.into())
     }
 
     /// Runs the rest of the path, after [`Self::play`].
-    pub(super) fn finish(&mut self, cluster: &mut Continuation<'_, '_, '_>) {
+    pub(super) fn finish(&mut self, sim: &mut Sim) {
         if self.stuck.is_none() {
             let count = self.added.len();
-            self.stuck = self.require_recovery(cluster).err();
+            self.stuck = self.require_recovery(sim).err();
             self.final_check_count = self.added.len() - count;
         }
         if let Some(problem) = &self.stuck {
-            cluster.fail(problem);
+            sim.fail(problem);
         }
-        let restarts = cluster.restarts().into_iter().map(|restart| (0, restart));
+        let restarts = sim.restarts().into_iter().map(|restart| (0, restart));
         let planned = self.faults.iter().filter(|fault| fault.step.is_none());
         let planned = planned.count();
         self.added.splice(planned..planned, restarts);
     }
 
     /// Requires that the cluster recovers, and that every node then commits one more record.
-    fn require_recovery(&mut self, cluster: &mut Continuation<'_, '_, '_>) -> Result<(), Problem> {
-        cluster.stop_watching(|_| true);
-        if !cluster.run().spec().brokers.is_empty() {
+    fn require_recovery(&mut self, sim: &mut Sim) -> Result<(), Problem> {
+        sim.stop_watching(|_| true);
+        if !sim.run.spec().brokers.is_empty() {
             // A broker that has stopped its heartbeats stays unfenced until its session expires.
-            let wait = Timing::RunFor(detection_time(cluster.run()));
-            self.add(cluster, wait.into())?;
+            let wait = Timing::RunFor(detection_time(&sim.run));
+            self.add(sim, wait.into())?;
         }
-        if !self.await_stages(cluster)? || self.plan.recovery.unmet_property().is_some() {
+        if !self.await_stages(sim)? || self.plan.recovery.unmet_property().is_some() {
             return Ok(());
         }
-        let (request, log_end) = probe(cluster.run());
+        let (request, log_end) = probe(&sim.run);
         if let Some(request) = request {
-            self.add(cluster, request.into())?;
+            self.add(sim, request.into())?;
         }
         // If the request is refused, a no-op record serves the same purpose.
         let has_grown = Fact::Committed(Count::AtLeast(log_end + 1), None).into();
         let wait = Timing::RunUntil(has_grown, LIVENESS_BOUND, Some("LIVE-1".into()));
-        self.add(cluster, wait.into())?;
-        self.await_stages(cluster).map(drop)
+        self.add(sim, wait.into())?;
+        self.await_stages(sim).map(drop)
     }
 
-    fn await_stages(&mut self, cluster: &mut Continuation<'_, '_, '_>) -> Result<bool, Problem> {
-        let has_recovered = self.plan.recovery.await_stages(cluster);
-        let waits = cluster.take_commands().into_iter();
+    fn await_stages(&mut self, sim: &mut Sim) -> Result<bool, Problem> {
+        let mut waits = Vec::new();
+        let has_recovered = self.plan.recovery.await_stages(sim, &mut waits);
+        let waits = waits.into_iter();
         self.added.extend(waits.map(|wait| (self.next_step, wait)));
         has_recovered
     }
@@ -345,8 +327,8 @@ impl<'a> Playthrough<'a> {
 }
 
 /// The nodes that the scenario keeps down, and that could start: they have a formatted disk, and have not exited with an error.
-fn stopped_nodes(cluster: &Continuation<'_, '_, '_>) -> Vec<NodeId> {
-    let (run, killed) = (cluster.run(), cluster.killed_nodes());
+fn stopped_nodes(sim: &Sim) -> Vec<NodeId> {
+    let (run, killed) = (&sim.run, sim.killed_nodes());
     let is_stopped = |machine: &&Machine| {
         let mut files = machine.disk().files_in(machine.metadata_dir());
         !run.is_up(machine.id())

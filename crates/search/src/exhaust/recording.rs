@@ -1,38 +1,35 @@
 //! [`Recording`]: what the nodes have written and sent on a path, which is where one more fault can hit.
 
+use engine::InstantActivity;
 use engine::observer::JournalEntry;
-use engine::{InstantActivity, PausedRun};
+use engine::playback::Sim;
 use records::NodeId;
 
 use super::deviation::{SentMessage, sent_messages};
-use super::inputs::Inputs;
 use super::playthrough::Playthrough;
-use crate::shrink::file_loader;
 
 /// A path up to the point at which the cluster has settled.
 #[derive(Clone, Debug)]
 pub(super) struct Recording {
-    pub(super) end: PausedRun,
+    pub(super) end: Sim,
     pub(super) instants: Vec<InstantActivity>,
 }
 
 impl Recording {
-    pub(super) fn of(start: &PausedRun, inputs: &Inputs, path: &mut Playthrough<'_>) -> Self {
-        let load = &mut file_loader(&inputs.files);
-        let (end, instants) = start.clone().resume(load, |cluster| {
-            cluster.record_activity();
-            path.play(cluster);
-            cluster.take_activity()
-        });
+    pub(super) fn of(start: &Sim, path: &mut Playthrough<'_>) -> Self {
+        let mut end = start.clone();
+        end.record_activity();
+        path.play(&mut end);
+        let instants = end.take_activity();
         Recording { end, instants }
     }
 
     pub(super) fn entries(&self, instant: &InstantActivity) -> &[JournalEntry] {
-        &self.end.run().observer().journal()[instant.journal.clone()]
+        &self.end.run.observer().journal()[instant.journal.clone()]
     }
 
     pub(super) fn messages(&self, instant: &InstantActivity) -> Vec<SentMessage> {
-        sent_messages(self.end.run(), self.entries(instant))
+        sent_messages(&self.end.run, self.entries(instant))
     }
 
     /// The running nodes that have written or sent in the instant that ends with this index; none if it has more parts. In the first
@@ -40,7 +37,7 @@ impl Recording {
     pub(super) fn active_nodes(&self, index: usize) -> Vec<NodeId> {
         let last = &self.instants[index];
         let next = self.instants.get(index + 1);
-        if next.map_or(self.end.run().now(), |next| next.at) == last.at {
+        if next.map_or(self.end.run.now(), |next| next.at) == last.at {
             return Vec::new();
         }
         let first = self.instants.partition_point(|part| part.at < last.at);

@@ -2,8 +2,8 @@
 //! can hit.
 
 use determinism::{Fingerprint, Time};
-use engine::PausedRun;
 use engine::judge::{AddedFaults, Judgement, Policy, UnacknowledgedRequest};
+use engine::playback::{ScenarioOutcome, Sim};
 use records::NodeId;
 use scenario::document::statements;
 use scenario::{Command, Condition, Problem, Scenario, Spanned};
@@ -23,7 +23,6 @@ use super::start::{
 use super::steps::Step;
 use super::walk::Reductions;
 use crate::inputs::ScenarioInputs;
-use crate::shrink::file_loader;
 use crate::sweep::{LostRequests, Recovery};
 use crate::timeouts::ALL_TIMEOUTS;
 
@@ -33,7 +32,7 @@ const TICK: Time = Time::from_micros(1);
 #[derive(Clone, Debug)]
 pub(super) struct Replays {
     /// The run before the first line of the search.
-    pub(super) start: PausedRun,
+    pub(super) start: Sim,
     pub(super) plan: Plan,
     bounds: Bounds,
     fault_free: FaultFreePath,
@@ -58,20 +57,21 @@ impl Replays {
         line: usize,
         bounds: Bounds,
     ) -> Result<Self, StartError> {
-        let (scenario, load) = (&inputs.scenario, &mut file_loader(&inputs.files));
+        let scenario = &inputs.scenario;
         let (before, later) = scenario
             .lines
             .split_at(line.max(header_length(scenario)).min(scenario.lines.len()));
-        let settings = (&inputs.options, &inputs.policy);
-        let start = PausedRun::after(scenario, settings, load, statements(before).count())
-            .map_err(StartError::Scenario)?;
+        let mut start = inputs.sim()?;
+        for statement in statements(before) {
+            start.execute(statement).map_err(StartError::Scenario)?;
+        }
         let steps = Step::all_of(later)?;
         let mut plan = Plan {
             earlier_lines: before.to_vec(),
             steps_in_place: steps.len(),
             steps,
             settles: true,
-            window_end: start.run().now() + bounds.window,
+            window_end: start.run.now() + bounds.window,
             restart_after: bounds.restart_after,
             recovery: Recovery::complete(),
         };
@@ -83,8 +83,8 @@ impl Replays {
         let moved = plan.steps[plan.steps_in_place..].iter();
         let expectations = moved.filter_map(|step| expectation(&step.statement));
         let (mut path, mut causes) = (Playthrough::new(&plan, &[]), Causes::default());
-        let (end, _) = run_path(start.clone(), inputs, &mut path);
-        let mut outcome = end.finish(scenario, &inputs.options);
+        let (end, _) = run_path(start.clone(), &mut path);
+        let mut outcome = outcome_of(end, inputs);
         let whole = path.script().scenario;
         causes.attribute(inputs, (&mut outcome.judgement, outcome.events), || {
             whole.clone()
@@ -99,7 +99,7 @@ impl Replays {
         }
         Ok(Replays {
             expectations: expectations.collect(),
-            is_partitioned: !Goal::of(recording.end.run()).impaired.is_empty(),
+            is_partitioned: !Goal::of(&recording.end.run).impaired.is_empty(),
             start,
             plan,
             bounds,
@@ -158,12 +158,12 @@ impl Replays {
 /// Fits the plan to what happens without faults. Returns the recording of that path, and the nodes that it starts at its end.
 fn fit_plan(
     plan: &mut Plan,
-    (inputs, start): (&Inputs, &PausedRun),
+    (inputs, start): (&Inputs, &Sim),
     trailing_count: usize,
 ) -> Result<(Recording, Vec<NodeId>), StartError> {
     let record = |plan: &Plan| {
         let mut path = Playthrough::new(plan, &[]);
-        let recording = Recording::of(start, inputs, &mut path);
+        let recording = Recording::of(start, &mut path);
         match path.stuck {
             Some(problem) => Err(StartError::Scenario(problem)),
             None => Ok((recording, path.met, path.started, path.has_settled)),
@@ -173,7 +173,7 @@ fn fit_plan(
     let last = plan.steps.len() - trailing_count;
     if let Some(Command::Action(_)) = plan.steps[..last].last().map(Step::command) {
         let (recording, ..) = record(plan)?;
-        let outcome = recording.end.finish(&inputs.scenario, &inputs.options);
+        let outcome = outcome_of(recording.end, inputs);
         let is_trailing = |failure: &Problem| {
             plan.steps[last..]
                 .iter()
@@ -188,27 +188,29 @@ fn fit_plan(
     for (step, fault_free) in plan.steps.iter_mut().zip(met) {
         step.fault_free = fault_free;
     }
-    let run = recording.end.run();
+    let run = &recording.end.run;
     let has_stopped_node = run
         .world()
         .machines()
         .any(|machine| !run.is_up(machine.id()));
     if has_exit(run) || !Goal::of(run).is_reachable(run) || !plan.settles && has_stopped_node {
-        let load = &mut file_loader(&inputs.files);
-        let (_, recovery) = recording.end.clone().resume(load, Recovery::observe);
+        let recovery = Recovery::observe(&mut recording.end.clone());
         plan.recovery = recovery.map_err(StartError::Scenario)?;
     }
     Ok((recording, started))
 }
 
 /// Runs a whole path. Returns its last state, and its number of instants.
-fn run_path(start: PausedRun, inputs: &Inputs, path: &mut Playthrough<'_>) -> (PausedRun, u64) {
-    start.resume(&mut file_loader(&inputs.files), |cluster| {
-        path.play(cluster);
-        let instant_count = cluster.instant_count();
-        path.finish(cluster);
-        instant_count
-    })
+fn run_path(mut sim: Sim, path: &mut Playthrough<'_>) -> (Sim, u64) {
+    path.play(&mut sim);
+    let instant_count = sim.instant_count();
+    path.finish(&mut sim);
+    (sim, instant_count)
+}
+
+fn outcome_of(mut end: Sim, inputs: &Inputs) -> ScenarioOutcome {
+    end.excuse_added_commands();
+    end.finish(&inputs.scenario, &inputs.options)
 }
 
 /// The depth-first search of one task.
@@ -228,7 +230,7 @@ struct Task<'a> {
 impl Task<'_> {
     fn record(&self, faults: &[Fault]) -> Recording {
         let mut path = Playthrough::new(&self.replays.plan, faults);
-        Recording::of(&self.replays.start, self.inputs, &mut path)
+        Recording::of(&self.replays.start, &mut path)
     }
 
     fn must_stop(&mut self) -> bool {
@@ -302,7 +304,7 @@ impl Task<'_> {
             deviation,
         };
         for node in recording.active_nodes(index) {
-            let timeout = recording.end.run().world().machine(node).map(early_timeout);
+            let timeout = recording.end.run.world().machine(node).map(early_timeout);
             faults.extend(crashes(node, None).into_iter().chain(timeout).map(after));
         }
         faults.retain(|fault| budget.remaining(fault.deviation.kind) >= fault.deviation.cost);
@@ -341,16 +343,15 @@ impl Task<'_> {
     /// Runs and judges the current path.
     fn finish_path(&mut self) {
         let (replays, inputs, faults) = (self.replays, self.inputs, self.faults.clone());
-        let mut start = replays.start.clone();
-        start.set_policy(self.policy.clone());
+        let start = replays.start.clone().under(self.policy.clone());
         let mut path = Playthrough::new(&replays.plan, &faults);
-        let (end, instant_count) = run_path(start, inputs, &mut path);
+        let (end, instant_count) = run_path(start, &mut path);
         let last_state = self.keeps_ends.then(|| {
             let mut fingerprint = Fingerprint::default();
-            end.run().fingerprint(&mut fingerprint);
+            end.run.fingerprint(&mut fingerprint);
             fingerprint.value()
         });
-        let mut outcome = end.finish(&inputs.scenario, &inputs.options);
+        let mut outcome = outcome_of(end, inputs);
         let judgement = &mut outcome.judgement;
         let scenario = || path.script().scenario;
         self.causes

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 
 use determinism::{Fingerprint, Time};
-use engine::PendingChecks;
 use engine::judge::{AddedFaults, Judgement};
+use engine::playback::Sim;
 use engine::run::Run;
 use records::NodeId;
 use scenario::action::Nodes;
 use scenario::condition::{Count, Fact};
+use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, Spanned};
 
@@ -18,7 +19,7 @@ use super::goal::{Goal, probe};
 use super::inputs::{Causes, Inputs};
 use super::result::{PathEnd, SearchResult};
 use crate::timeouts::{ALL_TIMEOUTS, detection_time};
-use crate::workload::{Cluster, LIVENESS_BOUND};
+use crate::workload::{Director, LIVENESS_BOUND};
 
 /// Whether the search prunes equivalent paths, by sleep sets and state fingerprints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,8 +33,9 @@ pub enum Reductions {
 /// A point of a path, between two instants.
 #[derive(Clone, Debug)]
 pub(super) struct State {
-    pub(super) cluster: Cluster,
-    pub(super) pending_checks: PendingChecks,
+    pub(super) sim: Sim,
+    /// Performs and records the deviations, and restarts the killed processes.
+    pub(super) director: Director,
     pub(super) budget: Budget,
     /// The nodes that wrote or sent in the last instant.
     pub(super) last_active_nodes: Vec<NodeId>,
@@ -54,44 +56,41 @@ pub(super) struct State {
 impl State {
     /// Advances time up to `deadline`, or until `until` holds, and checks the scenario's `never` assertions meanwhile.
     pub(super) fn advance(&mut self, deadline: Time, until: impl Fn(&Run) -> bool) {
-        self.cluster.advance(deadline, |run| {
-            self.pending_checks.check_never(run);
-            until(run)
-        });
+        self.sim.advance_with(&mut self.director, deadline, until);
         self.judge_new_violations();
     }
 
     /// Runs the next instant. `active_nodes` are the nodes that write or send in it.
     pub(super) fn step(&mut self, active_nodes: Vec<NodeId>) {
-        self.advance(next_instant(&self.cluster).unwrap_or(self.now()), |_| false);
+        self.advance(next_instant(self).unwrap_or(self.now()), |_| false);
         self.last_active_nodes = active_nodes;
     }
 
     pub(super) fn now(&self) -> Time {
-        self.cluster.run.now()
+        self.sim.run.now()
     }
 
     /// Whether the path ends here. It ends at a violation, the deadline, a stop, or once the cluster has settled.
     pub(super) fn is_end(&self, goal: &Goal) -> bool {
         let now = self.now();
-        let is_overdue = next_instant(&self.cluster).is_none_or(|next| next > self.deadline());
+        let is_overdue = next_instant(self).is_none_or(|next| next > self.deadline());
         self.is_violated
             || is_overdue
-            || self.cluster.run.is_stopped()
+            || self.sim.run.is_stopped()
             || (now >= self.window_end && now > self.last_deviation && self.has_settled(goal))
     }
 
     pub(super) fn has_settled(&self, goal: &Goal) -> bool {
-        goal.is_reached(&self.cluster.run)
+        goal.is_reached(&self.sim.run)
     }
 
     fn deadline(&self) -> Time {
-        self.last_deviation.max(self.window_end) + LIVENESS_BOUND + self.cluster.run.long_start()
+        self.last_deviation.max(self.window_end) + LIVENESS_BOUND + self.sim.run.long_start()
     }
 
     /// Waits until the cluster has settled again, and returns the deadline for that.
     fn settle(&mut self, goal: &Goal) -> Time {
-        let deadline = self.now() + LIVENESS_BOUND + self.cluster.run.long_start();
+        let deadline = self.now() + LIVENESS_BOUND + self.sim.run.long_start();
         self.advance(deadline, |run| goal.is_reached(run));
         // A scenario cannot stop within an instant.
         self.advance(self.now(), |_| false);
@@ -101,7 +100,8 @@ impl State {
     /// Records the time that has passed in the script.
     pub(super) fn record_time_until(&mut self, end: Time) {
         let start = std::mem::replace(&mut self.recorded_until, end);
-        self.cluster.record(Timing::RunFor(end.since(start)));
+        self.director
+            .record(Timing::RunFor(end.since(start)).into());
     }
 
     /// Asserts that the cluster has settled by `deadline`, and records the elapsed time in the script.
@@ -111,15 +111,16 @@ impl State {
         }
         self.record_time_until(self.now());
         self.require(Fact::Ready.into(), "LIVE-1");
-        self.require(goal.settled(&self.cluster.run).clone(), "LIVE-3");
+        self.require(goal.settled(&self.sim.run).clone(), "LIVE-3");
     }
 
     /// Requires that every node commits one more record.
     fn require_progress(&mut self, goal: &Goal) {
-        let (request, log_end) = probe(&self.cluster.run);
+        let (request, log_end) = probe(&self.sim.run);
         if let Some(request) = request {
-            self.cluster.act(request);
-            self.cluster.advance(self.now(), |_| false);
+            let now = self.now();
+            self.director.act_at(now, request);
+            self.sim.advance_with(&mut self.director, now, |_| false);
         }
         let log_has_grown = Fact::LogEnd(Count::AtLeast(log_end + 1), None).into();
         // If the request is refused, a no-op record serves the same purpose.
@@ -130,18 +131,20 @@ impl State {
     }
 
     fn judge_new_violations(&mut self) {
-        let run = &self.cluster.run;
-        let count = self.pending_checks.unexpected_count(run);
+        let count = self.sim.unexpected_violations().count();
         if !self.accepts_bugs && std::mem::replace(&mut self.judged_count, count) != count {
-            let judgement = self.pending_checks.judge(run, AddedFaults::MayLoseRequests);
+            let judgement = self.sim.judge_with(AddedFaults::MayLoseRequests);
             self.is_violated = judgement.first_failure().is_some();
         }
     }
 
     fn require(&mut self, condition: Condition, invariant: &str) {
         if !self.is_violated {
-            let is_stuck = !self.cluster.run.holds(&condition);
-            self.cluster.expect(condition, invariant);
+            let is_stuck = !self.sim.run.holds(&condition);
+            // The run records a failure as a violation.
+            let _ = self.sim.run.expect(&condition, Some(invariant));
+            let assertion = Assertion::Expect(condition, Some(invariant.into()));
+            self.director.record(assertion.into());
             self.is_violated = is_stuck && self.accepts_bugs;
             self.judge_new_violations();
         }
@@ -154,8 +157,8 @@ impl State {
         causes: &mut Causes,
         judgement: &mut Judgement,
     ) {
-        let scenario = || inputs.scenario_with(self.cluster.director.script.clone());
-        let events = self.cluster.run.world().events();
+        let scenario = || inputs.scenario_with(self.director.script.clone());
+        let events = self.sim.run.world().events();
         causes.attribute(inputs, (judgement, events), scenario);
     }
 }
@@ -172,10 +175,10 @@ pub(super) struct Walk<'a> {
     pub(super) result: SearchResult,
 }
 
-fn fingerprint(cluster: &Cluster) -> Fingerprint {
+fn fingerprint(state: &State) -> Fingerprint {
     let mut fingerprint = Fingerprint::default();
-    cluster.run.fingerprint(&mut fingerprint);
-    cluster.director.fingerprint(&mut fingerprint);
+    state.sim.run.fingerprint(&mut fingerprint);
+    state.director.fingerprint(&mut fingerprint);
     fingerprint
 }
 
@@ -201,10 +204,10 @@ impl Walk<'_> {
                 return;
             }
             let active_nodes = self.branch(&state, &std::mem::take(&mut sleep_set));
-            let starts = total_starts(&state.cluster);
+            let starts = total_starts(&state.sim.run);
             let follows_deviation = state.now() == state.last_deviation;
             state.step(active_nodes);
-            may_converge = follows_deviation || starts != total_starts(&state.cluster);
+            may_converge = follows_deviation || starts != total_starts(&state.sim.run);
         }
         self.finish(state);
     }
@@ -213,7 +216,7 @@ impl Walk<'_> {
     ///
     /// Deviations at different nodes commute, so only one order is explored: those in `sleep_set` were already explored, and are skipped.
     pub(super) fn branch(&mut self, state: &State, sleep_set: &[Deviation]) -> Vec<NodeId> {
-        let lookahead = look_ahead(&state.cluster, &state.last_active_nodes, state.budget);
+        let lookahead = look_ahead(state, &state.last_active_nodes);
         let mut explored = sleep_set.to_vec();
         for deviation in lookahead.deviations {
             if self.reductions == Reductions::On && sleep_set.contains(&deviation) {
@@ -222,14 +225,14 @@ impl Walk<'_> {
             }
             let mut next = state.clone();
             let now = next.now();
-            next.cluster.act(deviation.action.clone());
+            next.director.act_at(now, deviation.action.clone());
             next.advance(now, |_| false);
             (next.budget, next.last_deviation) =
                 (next.budget.spend(deviation.kind, deviation.cost), now);
             let command = Command::Action(deviation.action.clone());
             next.deviations.push(command.at(now));
             // An action that is not tied to a point in the next instant takes effect now, and can change that instant on every node.
-            let is_deferred = next.cluster.run.world().hash() == state.cluster.run.world().hash();
+            let is_deferred = next.sim.run.world().hash() == state.sim.run.world().hash();
             let mut commuting = explored.clone();
             commuting.retain(|other| is_deferred && other.node != deviation.node);
             self.explore_from(next, commuting);
@@ -243,17 +246,17 @@ impl Walk<'_> {
         if self.reductions == Reductions::Off {
             return false;
         }
-        let (run, mut fingerprint) = (&state.cluster.run, fingerprint(&state.cluster));
-        state.pending_checks.fingerprint(run, &mut fingerprint);
+        let mut fingerprint = fingerprint(state);
+        state.sim.fingerprint_checks(&mut fingerprint);
         fingerprint.add_hash(&(state.budget, &state.last_active_nodes, state.last_deviation));
         !self.visited.insert(fingerprint.value())
     }
 
     /// Adds a finished path to the results. If it has no violation, only its first `script_length` commands are kept.
     fn record_path(&mut self, state: &State, judgement: &Judgement, script_length: usize) {
-        let cluster = &state.cluster;
-        let bootstrap = cluster.run.observer().bootstrap_outcome();
-        let answers = cluster.run.answers(&self.inputs.options.questions);
+        let run = &state.sim.run;
+        let bootstrap = run.observer().bootstrap_outcome();
+        let answers = run.answers(&self.inputs.options.questions);
         let end = PathEnd::of(judgement, (bootstrap, answers), self.expectations);
         let (result, length) = match end.violated {
             // The lines that have failed were not due yet.
@@ -271,11 +274,11 @@ impl Walk<'_> {
             self.result.failed_unacknowledged.add_path(&lost, &[]);
         }
         let describe = || {
-            let mut commands = cluster.director.script.clone();
+            let mut commands = state.director.script.clone();
             commands.truncate(length);
             (state.deviations.clone(), commands, None)
         };
-        let hash = cluster.run.hash_with_files(judgement.check_summary());
+        let hash = run.hash_with_files(judgement.check_summary());
         self.result
             .add_path((judgement, result), (end, hash), describe);
     }
@@ -291,7 +294,7 @@ impl Walk<'_> {
             state.advance(state.now() + ALL_TIMEOUTS, |_| false);
             deadline = state.settle(self.goal);
         }
-        let brokers = self.goal.reachable_brokers(&state.cluster.run);
+        let brokers = self.goal.reachable_brokers(&state.sim.run);
         let unfenced = (!brokers.is_empty())
             .then(|| Condition::from(Fact::Unfenced(Nodes::from_ids(brokers))));
         if let Some(unfenced) = &unfenced
@@ -299,7 +302,7 @@ impl Walk<'_> {
             && state.has_settled(self.goal)
         {
             // A broker that has stopped its heartbeats stays unfenced until its session expires.
-            let expired = state.now() + detection_time(&state.cluster.run);
+            let expired = state.now() + detection_time(&state.sim.run);
             state.advance(expired, |_| false);
             state.advance(expired + LIVENESS_BOUND, |run| run.holds(unfenced));
             deadline = state.settle(self.goal);
@@ -308,34 +311,28 @@ impl Walk<'_> {
         if let Some(unfenced) = unfenced {
             state.require(unfenced, "LIVE-2");
         }
-        state
-            .pending_checks
-            .close(&mut state.cluster.run, self.expectations);
+        state.sim.close(self.expectations);
         state.judge_new_violations();
-        let script_length = state.cluster.director.script.len();
+        let script_length = state.director.script.len();
         // A path that has not used up its budget was checked at a smaller depth.
         if state.budget.total == 0 && !state.is_violated {
             state.require_progress(self.goal);
         }
         if self.keeps_ends {
-            self.result.ends.insert(fingerprint(&state.cluster).value());
+            self.result.ends.insert(fingerprint(&state).value());
         }
-        let (run, checks) = (&state.cluster.run, &state.pending_checks);
-        let mut judgement = checks.judge(run, AddedFaults::MayLoseRequests);
+        let mut judgement = state.sim.judge_with(AddedFaults::MayLoseRequests);
         state.attribute(self.inputs, &mut self.causes, &mut judgement);
         if state.budget.total == 0 {
             self.record_path(&state, &judgement, script_length);
         }
         self.result.add_failure(&judgement, || {
-            let hash = state.cluster.run.hash();
-            (
-                hash,
-                (state.deviations, state.cluster.director.script, None),
-            )
+            let hash = state.sim.run.hash();
+            (hash, (state.deviations, state.director.script, None))
         });
     }
 }
 
-fn total_starts(cluster: &Cluster) -> u32 {
-    cluster.machines().map(world::Machine::starts).sum()
+fn total_starts(run: &Run) -> u32 {
+    run.world().machines().map(world::Machine::starts).sum()
 }

@@ -1,7 +1,7 @@
 //! Tests the attribution on jars without Java: the run of a model stands for that of a build, and a mutant for a patch.
 
 use engine::judge::Judgement;
-use engine::playback::{Session, no_files};
+use engine::playback::{Sim, no_files};
 use invariants::{Breach, Skip};
 use records::NodeId;
 use releases::KnownBug;
@@ -23,12 +23,11 @@ fn read(path: &str) -> String {
 /// Runs a scenario with the observations that a run with real nodes makes.
 fn observe(text: &str) -> Judgement {
     let (header, commands) = text.split_at(text.find("\nformat ").unwrap() + 1);
-    let mut load = no_files;
-    let mut session = Session::begin(header, &mut load).unwrap();
-    session.run_mut().observer_mut().skip(Skip::RealNode);
+    let mut sim = Sim::begin(header).unwrap();
+    sim.run.observer_mut().skip(Skip::RealNode);
     // A wait can fail after the violation.
-    let _ = session.execute(commands);
-    session.judge()
+    let _ = sim.enter(commands, &mut no_files);
+    sim.judge()
 }
 
 /// The causes of each violation of `id`, from the observations alone.

@@ -5,15 +5,15 @@ use std::collections::BTreeSet;
 use config::ProcessRole;
 use determinism::Time;
 use engine::judge::Policy;
-use engine::run::{CrashOverlaps, Run};
-use engine::{Continuation, run_continued};
+use engine::playback::Sim;
+use engine::run::Run;
 use node::ExitReason;
 use records::NodeId;
 use scenario::action::Nodes;
 use scenario::condition::Fact;
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
-use scenario::{Condition, Problem, Span};
+use scenario::{Command, Condition, Problem, Span, Statement};
 use world::{Direction, LinkState, Machine};
 
 use crate::explore::{have_caught_up, nodes_or_all};
@@ -84,20 +84,14 @@ pub(crate) struct Recovery {
 impl Recovery {
     /// Extends the fault-free run of `inputs`, and records which recovery stages it reaches.
     pub(super) fn of(inputs: ScenarioInputs<'_>, policy: &Policy) -> Result<Self, Problem> {
-        let mut recovery = Recovery::default();
-        let observe = |cluster: &mut Continuation<'_, '_, '_>| {
-            recovery = Recovery::observe(cluster)?;
-            Ok(())
-        };
-        let statement_count = inputs.scenario.statements().count();
-        let (extended_run, _) = run_continued(
-            inputs.scenario,
-            (inputs.options, policy),
-            &mut file_loader(inputs.files),
-            statement_count,
-            &mut CrashOverlaps::default(),
-            observe,
-        )?;
+        let (scenario, options) = (inputs.scenario, inputs.options);
+        let mut sim =
+            Sim::new(scenario, options, &mut file_loader(inputs.files))?.under(policy.clone());
+        scenario
+            .statements()
+            .try_for_each(|statement| sim.play(statement))?;
+        let mut recovery = Recovery::observe(&mut sim)?;
+        let extended_run = sim.finish(scenario, options);
         let failures = extended_run.failures.into_iter();
         recovery.expiring_assertions = failures.map(|failure| failure.span).collect();
         Ok(recovery)
@@ -112,17 +106,18 @@ impl Recovery {
     }
 
     /// Extends a run without faults, and records which stages it reaches.
-    pub(crate) fn observe(cluster: &mut Continuation<'_, '_, '_>) -> Result<Self, Problem> {
-        let mut recovery = Recovery::default();
+    pub(crate) fn observe(sim: &mut Sim) -> Result<Self, Problem> {
+        let (mut recovery, added) = (Recovery::default(), &mut Vec::new());
         // A fault that the scenario injected may still be active, and may not have caused a timeout yet.
-        cluster.execute(Timing::RunFor(ALL_TIMEOUTS + detection_time(cluster.run())).into())?;
+        let wait = Timing::RunFor(ALL_TIMEOUTS + detection_time(&sim.run));
+        add(sim, added, wait)?;
         for stage in Stage::ALL {
-            if !wait_for(stage, cluster)? {
+            if !wait_for(stage, sim, added)? {
                 break;
             }
             recovery.stages.insert(stage);
         }
-        let machines = cluster.run().world().machines();
+        let machines = sim.run.world().machines();
         recovery.exits = machines.filter_map(Machine::exit_reason).collect();
         Ok(recovery)
     }
@@ -138,41 +133,46 @@ impl Recovery {
     }
 
     /// Waits past `restart_at`, and then for each stage that the fault-free run reached. A timeout violates a liveness property.
+    /// Returns the commands that it has executed.
     pub(super) fn await_recovery(
         &self,
-        cluster: &mut Continuation<'_, '_, '_>,
+        sim: &mut Sim,
         restart_at: Time,
-    ) -> Result<(), Problem> {
-        cluster.stop_watching(|span| self.expiring_assertions.contains(span));
-        let start_time = cluster.run().world().environment().start().1;
-        let earliest = restart_at + start_time + detection_time(cluster.run());
-        if cluster.run().now() <= earliest {
-            cluster.execute(Timing::RunFor(earliest.since(cluster.run().now())).into())?;
+    ) -> Result<Vec<Command>, Problem> {
+        let mut added = Vec::new();
+        sim.stop_watching(|span| self.expiring_assertions.contains(span));
+        let start_time = sim.run.world().environment().start().1;
+        let earliest = restart_at + start_time + detection_time(&sim.run);
+        if sim.run.now() <= earliest {
+            let wait = Timing::RunFor(earliest.since(sim.run.now()));
+            add(sim, &mut added, wait)?;
         }
-        self.await_stages(cluster).map(drop)
+        self.await_stages(sim, &mut added)?;
+        Ok(added)
     }
 
-    /// Waits for each stage that the fault-free run reached, and returns whether the cluster has recovered.
+    /// Waits for each stage that the fault-free run reached, and returns whether the cluster has recovered. The waits go to `added`.
     pub(crate) fn await_stages(
         &self,
-        cluster: &mut Continuation<'_, '_, '_>,
+        sim: &mut Sim,
+        added: &mut Vec<Command>,
     ) -> Result<bool, Problem> {
         for stage in &self.stages {
             // Allow time for the exits that the fault-free run also has, so that those nodes are not awaited.
-            if *stage == Stage::CaughtUp && self.compare_exits(cluster.run()).1 > 0 {
-                cluster.execute(Timing::RunFor(ALL_TIMEOUTS).into())?;
+            if *stage == Stage::CaughtUp && self.compare_exits(&sim.run).1 > 0 {
+                add(sim, added, Timing::RunFor(ALL_TIMEOUTS))?;
             }
-            if !wait_for(*stage, cluster)? {
+            if !wait_for(*stage, sim, added)? {
                 return Ok(false);
             }
         }
-        let (exited, _) = self.compare_exits(cluster.run());
+        let (exited, _) = self.compare_exits(&sim.run);
         if exited.is_empty() {
             return Ok(true);
         }
         let running = Fact::Running(Nodes::from_ids(exited)).into();
         let invariant = Some(Stage::CaughtUp.invariant().into());
-        cluster.execute(Assertion::Expect(running, invariant).into())?;
+        add(sim, added, Assertion::Expect(running, invariant))?;
         Ok(false)
     }
 
@@ -192,13 +192,23 @@ impl Recovery {
     }
 }
 
+fn add(
+    sim: &mut Sim,
+    added: &mut Vec<Command>,
+    command: impl Into<Command>,
+) -> Result<(), Problem> {
+    let command = command.into();
+    added.push(command.clone());
+    sim.execute(&Statement::new(command)).map(drop)
+}
+
 /// Returns whether the stage completes in time.
-fn wait_for(stage: Stage, cluster: &mut Continuation<'_, '_, '_>) -> Result<bool, Problem> {
-    let Some(condition) = stage.condition(cluster.run()) else {
+fn wait_for(stage: Stage, sim: &mut Sim, added: &mut Vec<Command>) -> Result<bool, Problem> {
+    let Some(condition) = stage.condition(&sim.run) else {
         return Ok(true);
     };
-    let limit = LIVENESS_BOUND + cluster.run().long_start();
+    let limit = LIVENESS_BOUND + sim.run.long_start();
     let wait = Timing::RunUntil(condition.clone(), limit, Some(stage.invariant().into()));
-    cluster.execute(wait.into())?;
-    Ok(cluster.run().holds(&condition))
+    add(sim, added, wait)?;
+    Ok(sim.run.holds(&condition))
 }

@@ -1,9 +1,8 @@
 //! Runs a scenario with one fault, and repeats the run until its [`Handling`] of that fault fits the scenario.
 
 use engine::describe::without_numbers;
-use engine::playback::{Options, ScenarioOutcome};
+use engine::playback::{Options, ScenarioOutcome, Sim};
 use engine::run::CrashOverlaps;
-use engine::{Continuation, run_continued};
 use scenario::Scenario;
 use scenario::document::{ScenarioLine, statements};
 
@@ -40,7 +39,6 @@ impl Sweep<'_> {
         let mut fault = self.planner.commands(point, handling.restart);
         fault.extend(handling.start.clone());
         let scenario = self.with_commands(handling.apply_to(&self.scenario.lines), fault.clone());
-        let mut overlaps = CrashOverlaps::with_outages();
         let insertions = handling.insertions().into_iter().map(|(line, statement)| {
             let next = statements(&self.scenario.lines[line + 1..]).next();
             let position = next.map(|next| next.command.span.start);
@@ -49,30 +47,31 @@ impl Sweep<'_> {
         let (before, after) = scenario
             .lines
             .split_at(scenario.lines.len() - handling.trailing_line_count);
-        let (statement_count, load) = (statements(before).count(), &mut file_loader(self.files));
-        let mut failed_at = None;
-        let recover = |cluster: &mut Continuation<'_, '_, '_>| {
-            // Whether a violation is accepted shows only after the run, so it is no reason to skip the recovery.
-            let has_failed = cluster.has_failed_line();
-            failed_at = (after.is_empty() && has_failed).then(|| cluster.run().now());
-            // A failure that follows from a lost request will be excused, so the recovery must still be checked.
-            if failed_at.is_some() && !cluster.has_unacknowledged_request() {
-                return Ok(());
-            }
-            let restart_time = match handling.restart {
-                Restart::At(time) => time,
-                Restart::Never | Restart::AfterStep(_) => point.at(),
-            };
-            self.recovery.await_recovery(cluster, restart_time)
+        let restart_time = match handling.restart {
+            Restart::At(time) => time,
+            Restart::Never | Restart::AfterStep(_) => point.at(),
         };
-        let result = run_continued(
-            &scenario,
-            (options, &self.policy),
-            load,
-            statement_count,
-            &mut overlaps,
-            recover,
-        );
+        let (mut failed_at, mut overlaps) = (None, CrashOverlaps::default());
+        let mut play = |sim: &mut Sim| {
+            statements(before).try_for_each(|statement| sim.play(statement))?;
+            // Whether a violation is accepted shows only after the run, so it is no reason to skip the recovery.
+            failed_at = (after.is_empty() && sim.has_failed_line()).then(|| sim.run.now());
+            // A failure that follows from a lost request will be excused, so the recovery must still be checked.
+            let recovery = if failed_at.is_none() || sim.has_unacknowledged_request() {
+                self.recovery.await_recovery(sim, restart_time)?
+            } else {
+                Vec::new()
+            };
+            statements(after).try_for_each(|statement| sim.play(statement))?;
+            Ok(recovery)
+        };
+        let result = Sim::new(&scenario, options, &mut file_loader(self.files)).and_then(|sim| {
+            let mut sim = sim.under(self.policy.clone());
+            *sim.run.overlaps_mut() = CrashOverlaps::with_outages();
+            let recovery = play(&mut sim);
+            overlaps = std::mem::take(sim.run.overlaps_mut());
+            recovery.map(|recovery| (sim.finish(&scenario, options), recovery))
+        });
         let recovery = result
             .as_ref()
             .map_or_default(|(_, recovery)| recovery.clone());

@@ -40,9 +40,8 @@ impl Cluster {
         releases: BTreeMap<NodeId, Release>,
         supervision: Supervision,
     ) -> Self {
-        let restart_rng = run.world().fork_rng("supervisor");
         Cluster {
-            director: Director::new(releases, supervision, restart_rng, preamble),
+            director: Director::new(&run, releases, supervision, preamble),
             run,
             time_before_start: None,
         }

@@ -78,9 +78,9 @@ pub struct Director {
 
 impl Director {
     pub(crate) fn new(
+        run: &Run,
         nodes: BTreeMap<NodeId, Release>,
         supervision: Supervision,
-        restart_rng: Rng,
         preamble: Vec<Command>,
     ) -> Self {
         Director {
@@ -92,7 +92,7 @@ impl Director {
             task_sequence: 0,
             pending_starts: BTreeSet::new(),
             leaderships: BTreeMap::new(),
-            restart_rng,
+            restart_rng: run.world().fork_rng("supervisor"),
             restart_delay: Time::from_secs(1),
             script: preamble,
             fault_count: 0,

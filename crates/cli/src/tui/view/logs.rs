@@ -23,7 +23,7 @@ const EPOCH_COLOURS: [Color; 6] = [
 const CELL_WIDTH: usize = 2;
 
 pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
-    let run = stepper.replay.history.state(stepper.cursor);
+    let run = stepper.replay.sim.state(stepper.cursor);
     let machines: Vec<&Machine> = run.world().machines().collect();
     let max_rows = usize::from(area.height) - 1;
     let window = scroll_window(stepper.node_index, machines.len(), max_rows);

@@ -13,8 +13,8 @@ use scenario::{Action, Command, Condition, Problem, parse, parse_command};
 use super::definitions::{Reference, Value};
 use super::generator::{SELECTORS, pick, scenario};
 use crate::playback::Options;
-use crate::playback::executor::Executor;
 use crate::playback::scenario_agent::{ScenarioAgent, Trigger};
+use crate::playback::sim::Sim;
 use crate::playback::tests::no_files;
 use crate::run::{Agent, Run, Truth};
 
@@ -338,8 +338,8 @@ fn run_seed(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
     let entities = ENTITY_COMMANDS[seed as usize % ENTITY_COMMANDS.len()];
     lines.extend(entities.split(';').map(str::to_owned));
     let mut load = no_files;
-    let Executor { mut run, agent, .. } =
-        Executor::new(&parse(&header).unwrap(), &Options::default(), &mut load).unwrap();
+    let Sim { mut run, agent, .. } =
+        Sim::unchecked(&parse(&header).unwrap(), &Options::default(), &mut load).unwrap();
     let mut watcher = Watcher {
         comparison,
         seed,

@@ -13,8 +13,7 @@ use super::generator::{ROUND_ROBIN_COUNT, round_robin_lines, scenario};
 use crate::observer::{JournalEntry, JournalEvent};
 use crate::playback::Options;
 use crate::playback::commands::as_format;
-use crate::playback::executor::Executor;
-use crate::playback::finish::StatementOutput;
+use crate::playback::sim::Sim;
 use crate::playback::tests::no_files;
 use crate::run::Run;
 
@@ -67,17 +66,16 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
         ..Options::default()
     };
     let mut load = no_files;
-    let mut executor = Executor::new(&scenario, &options, &mut load).unwrap();
+    let mut sim = Sim::unchecked(&scenario, &options, &mut load).unwrap();
     let mut observed = Observations::default();
     for statement in scenario.statements() {
-        let journal_start = executor.run.observer().journal().len();
-        executor
-            .execute(statement)
+        let journal_start = sim.run.observer().journal().len();
+        sim.execute(statement)
             .map_err(|problem| Problem::new(statement.command.span.clone(), problem.message))?;
         if statement.command.span.start < header.len() {
             continue;
         }
-        let (run, spec) = (&executor.run, executor.run.spec());
+        let (run, spec) = (&sim.run, sim.run.spec());
         let is_format = as_format(&statement.command.value).is_some();
         for entry in &run.observer().journal()[journal_start..] {
             let is_start = matches!(
@@ -104,8 +102,7 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
             disks.map(|disk| disk.fired_faults().len() as u64 + disk.degraded_operations()),
         );
     }
-    let Executor { run, agent, .. } = executor;
-    let outcome = agent.finish(run, &scenario, &options, StatementOutput::default());
+    let outcome = sim.finish(&scenario, &options);
     let problems = outcome.ineffective.iter().map(|unmet| &unmet.problem);
     observed.reported = problems
         .filter(|problem| problem.span.start >= header.len())

@@ -8,7 +8,7 @@ use scenario::parse;
 use world::{AdminRequest, AdminResponse};
 
 use super::generator::scenario;
-use crate::playback::executor::Executor;
+use crate::playback::sim::Sim;
 use crate::playback::tests::no_files;
 use crate::playback::{Options, StopRule, run_until};
 use crate::run::Run;
@@ -89,11 +89,11 @@ fn writable_predicts_a_commit_in_generated_runs() {
         // Drop clock jumps: they expire many timers at once, and `writable` ignores timers.
         lines.retain(|line| !line.contains("forward"));
         let (scenario, mut load) = (parse(&(header + &lines.join("\n"))).unwrap(), no_files);
-        let mut executor = Executor::new(&scenario, &Options::default(), &mut load).unwrap();
+        let mut sim = Sim::unchecked(&scenario, &Options::default(), &mut load).unwrap();
         for statement in scenario.statements() {
             // A command that cannot be executed is left out.
-            executor.execute(statement).ok();
-            let run = &executor.run;
+            sim.execute(statement).ok();
+            let run = &sim.run;
             // Skip this state, because a pending request can change the voters before the write arrives.
             if run.world().pending_admin_requests() > 0 {
                 continue;

@@ -1,98 +1,85 @@
-//! Executes the statements of a scenario one after the other.
+//! [`Sim`]: a run together with the commands that still wait, and the interpreter of statements.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use determinism::Time;
-use disk::SharedFiles;
-use releases::{Release, Variation};
-use scenario::action::{
-    Action, ClientAction, Declaration, DiskAction, FormatVoters, ProcessAction, QuorumKind,
-};
+use node::Node;
+use records::NodeId;
+use scenario::action::{Action, Declaration, DiskAction, ProcessAction};
+use scenario::check::Checker;
 use scenario::command::Command;
 use scenario::document::{Scenario, ScenarioLine, Statement, statements};
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::inspection::Inspection;
 use scenario::verbs::time::Timing;
 use scenario::{Problem, Span};
-use world::{TraceOptions, Wire};
+use world::TraceOptions;
 
 use super::abridgement::Abridgement;
-use super::commands::as_format;
+use super::finish::StatementOutput;
+use super::options::{LoadFiles, Options, States, cluster_spec};
 use super::recorder::Recorder;
 use super::saver::SavePoint;
 use super::scenario_agent::ScenarioAgent;
 use crate::judge::Policy;
-use crate::run::{BugOverrides, ClusterSpec, Echo, Files, Run};
+use crate::run::{Files, Run};
 
-/// Reads the path of a `load` command: a directory or a tar archive. The error is a description for the user.
-pub type LoadFiles<'a> = dyn FnMut(&str) -> Result<Files, String> + 'a;
-
-/// The loader for a scenario that loads no files.
+/// A simulated cluster between two statements. A clone continues exactly like the original, unless it has real nodes.
 ///
-/// # Errors
+/// ```
+/// use engine::playback::{Options, Sim, no_files};
+/// use scenario::Statement;
 ///
-/// Always, without a description.
-pub fn no_files(_path: &str) -> Result<Files, String> {
-    Err(String::new())
-}
-
-/// Options that change a run. If the release, a bug or a rule is overridden, the output is not compared with the transcript.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Options {
-    /// A release for every process, which overrides the scenario.
-    pub release: Option<Release>,
-    /// Known bugs that are added to or removed from every release, after the scenario's declarations.
-    pub bug_overrides: BugOverrides,
-    /// Rules whose behaviour is overridden after the known bugs are applied.
-    pub variation: Variation,
-    /// Whether messages are serialized to Kafka's wire format and parsed again. This overrides the scenario.
-    pub wire: Option<Wire>,
-    /// Which trace events the journal contains: messages, disk operations and log progress.
-    pub detail: TraceOptions,
-    pub states: States,
-    /// Whether the outcome has measurements. That evaluates a condition after every event.
-    pub is_timed: bool,
-    /// What the outcome answers about the end of the run.
-    pub questions: Vec<crate::run::Question>,
-    /// Whether the output and the journal mask the passwords in commands.
-    pub echo: Echo,
-    /// Input files that an earlier run has validated and decoded, which this run need not do again.
-    pub shared_files: SharedFiles,
-    /// The only times for which a late `at` command has no effect; any other is executed at once. `None` stands for all times.
-    pub may_miss: Option<BTreeSet<Time>>,
-}
-
-/// Whether the outcome contains the files and the metadata of all nodes after each event.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum States {
-    #[default]
-    Ignored,
-    Recorded,
-    /// Like `Recorded`, but a long run leaves out routine events and their states, except shortly before a failure.
-    Abridged,
-}
-
-impl Options {
-    pub(super) fn has_no_overrides(&self) -> bool {
-        self.release.is_none() && self.bug_overrides.is_empty() && self.variation.varied.is_empty()
-    }
-}
-
-pub(super) struct Executor<'l, 's> {
-    pub(super) run: Run,
+/// let scenario = scenario::parse("controllers 1\nformat 1\nstart 1\nrun until active within 10s\n")?;
+/// let mut sim = Sim::new(&scenario, &Options::default(), &mut no_files)?;
+/// scenario.statements().try_for_each(|statement| sim.play(statement))?;
+///
+/// let mut crashed = sim.clone();
+/// crashed.execute(&Statement::new(scenario::parse_command("crash 1")?))?;
+/// assert!(sim.run.active().is_some() && crashed.run.active().is_none());
+/// assert!(sim.finish(&scenario, &Options::default()).passed());
+/// # Ok::<(), scenario::Problem>(())
+/// ```
+#[derive(Clone, Debug)]
+pub struct Sim {
+    pub run: Run,
     pub(super) agent: ScenarioAgent,
-    pub(super) load: &'l mut LoadFiles<'s>,
+    /// What [`Self::play`] has recorded.
+    pub(super) played: StatementOutput,
+    /// Whether [`run_until`](super::run_until) has reached the end of the scenario.
+    pub is_complete: bool,
+    /// The files at each path that a line names. A path that cannot be read is an error only when its line is reached.
+    files: Arc<BTreeMap<String, Result<Files, String>>>,
     /// Whether all statements so far were declarations.
     pub(super) in_preamble: bool,
     /// Whether the error of an `admin` line is a failure at once, and not only if no later line expects it.
     pub(super) fails_at_once: bool,
+    /// The scenario that [`Self::begin`] and [`Self::enter`] have built, and the checker that has accepted it.
+    pub(super) text: String,
+    pub(super) checker: Checker,
+    /// The number of ineffective commands before the last entered command, and that command's source position.
+    pub(super) last_entered: (usize, Span),
 }
 
-impl<'l, 's> Executor<'l, 's> {
-    pub(super) fn new(
+impl Sim {
+    /// Creates the cluster that a scenario declares, and reads the files that its lines name. No statement is executed yet.
+    ///
+    /// # Errors
+    ///
+    /// If the scenario is invalid.
+    pub fn new(
         scenario: &Scenario,
         options: &Options,
-        load: &'l mut LoadFiles<'s>,
+        load: &mut LoadFiles<'_>,
+    ) -> Result<Self, Problem> {
+        scenario::check(scenario)?;
+        Sim::unchecked(scenario, options, load)
+    }
+
+    pub(super) fn unchecked(
+        scenario: &Scenario,
+        options: &Options,
+        load: &mut LoadFiles<'_>,
     ) -> Result<Self, Problem> {
         let mut run = Run::new(cluster_spec(scenario, options))?;
         let prints_journal = scenario.all_commands().any(|command| {
@@ -117,25 +104,42 @@ impl<'l, 's> Executor<'l, 's> {
         // These commands print the journal, and their output must not depend on the report.
         let is_abridged = options.states == States::Abridged && !prints_journal;
         agent.abridgement = is_abridged.then(Abridgement::default);
-        Ok(Executor {
+        let mut sim = Sim {
             run,
             agent,
-            load,
+            played: StatementOutput::default(),
+            is_complete: false,
+            files: Arc::default(),
             in_preamble: true,
             fails_at_once: false,
-        })
+            text: String::new(),
+            checker: Checker::default(),
+            last_entered: (0, 0..0),
+        };
+        sim.read_files(scenario, load);
+        Ok(sim)
     }
 
-    /// Like [`Self::new`], but first checks the scenario, and judges its run by `policy`.
-    pub(super) fn checked(
-        scenario: &Scenario,
-        (options, policy): (&Options, &Policy),
-        load: &'l mut LoadFiles<'s>,
-    ) -> Result<Self, Problem> {
-        scenario::check(scenario)?;
-        let mut executor = Executor::new(scenario, options, load)?;
-        executor.agent.policy = policy.clone();
-        Ok(executor)
+    /// Goes on under another policy than the scenario's own.
+    #[must_use]
+    pub fn under(mut self, policy: Policy) -> Self {
+        self.agent.policy = policy;
+        self
+    }
+
+    /// The internals of a node, if it is running and modelled. For a node on Kafka's jars, use [`world::Machine::process`].
+    pub fn node(&self, id: NodeId) -> Option<&Node> {
+        self.run.process(id)?.model()
+    }
+
+    /// The commands and expectations that have failed so far.
+    pub fn failures(&self) -> &[Problem] {
+        &self.agent.failures
+    }
+
+    /// The warnings so far: assertions that check less than they seem to.
+    pub fn warnings(&self) -> &[Problem] {
+        &self.agent.warnings
     }
 
     /// The first command that was refused before a line that cannot be executed, or else that line's `error`. The refusal is the likely
@@ -152,7 +156,17 @@ impl<'l, 's> Executor<'l, 's> {
         first.problem.clone().with_suggestion(advice)
     }
 
-    pub(super) fn execute(&mut self, statement: &Statement) -> Result<(), Problem> {
+    /// Executes a statement, and returns what it has printed. A failed expectation is no error: the verdict has it.
+    ///
+    /// # Errors
+    ///
+    /// If the command cannot be executed, or exceeds a limit.
+    pub fn execute(&mut self, statement: &Statement) -> Result<Vec<String>, Problem> {
+        self.interpret(statement)?;
+        Ok(self.agent.take_printed())
+    }
+
+    fn interpret(&mut self, statement: &Statement) -> Result<(), Problem> {
         let span = &statement.command.span;
         self.agent.requirements.begin(statement);
         let lap = self.begin_lap(&statement.command.value, span);
@@ -181,7 +195,7 @@ impl<'l, 's> Executor<'l, 's> {
     }
 
     pub(super) fn execute_lines(&mut self, lines: &[ScenarioLine]) -> Result<(), Problem> {
-        statements(lines).try_for_each(|statement| self.execute(statement))
+        statements(lines).try_for_each(|statement| self.interpret(statement))
     }
 
     fn dispatch(&mut self, command: &Command, span: &Span) -> Result<(), Problem> {
@@ -248,66 +262,32 @@ impl<'l, 's> Executor<'l, 's> {
         Ok(())
     }
 
+    /// Reads the paths that the `load` and `write` lines of a scenario name.
+    pub(super) fn read_files(&mut self, scenario: &Scenario, load: &mut LoadFiles<'_>) {
+        let paths = scenario.all_commands().filter_map(|command| {
+            match command.deferred().unwrap_or(command) {
+                Command::Action(Action::Disk(DiskAction::Load { path, .. }))
+                | Command::Timing(Timing::Write { path, .. }) => Some(&path.value),
+                _ => None,
+            }
+        });
+        for path in paths.collect::<BTreeSet<_>>() {
+            Arc::make_mut(&mut self.files).insert(path.clone(), load(path));
+        }
+    }
+
+    pub(super) fn files_at(&self, path: &str) -> Result<Files, String> {
+        let files = self.files.get(path).cloned();
+        files.unwrap_or_else(|| Err("no line of the scenario names this path".to_owned()))
+    }
+
     pub(super) fn load_input_files(&mut self, command: &Command) -> Result<(), Problem> {
         if let Command::Action(Action::Disk(DiskAction::Load { path, .. })) = command {
-            let files = (self.load)(&path.value).map_err(|error| {
+            let files = self.files_at(&path.value).map_err(|error| {
                 Problem::new(path.span.clone(), format!("cannot load: {error}"))
             })?;
             self.run.add_input_files(&path.value, files);
         }
         Ok(())
-    }
-}
-
-fn cluster_spec(scenario: &Scenario, options: &Options) -> ClusterSpec {
-    let mut spec = ClusterSpec::default();
-    spec.quorum = implied_quorum(scenario);
-    if let Some(release) = options.release {
-        spec.release = release;
-    }
-    for statement in scenario.statements() {
-        let Command::Declaration(declaration) = &statement.command.value else {
-            break;
-        };
-        spec.apply(declaration, &statement.command.span);
-    }
-    spec.may_start_brokers = may_start_brokers(scenario);
-    spec.apply(&Declaration::Environment(scenario.environment()), &(0..0));
-    spec.wire = options.wire.unwrap_or(spec.wire);
-    if let Some(release) = options.release {
-        spec.force_release(release);
-    }
-    spec.forced_bugs = options.bug_overrides.clone();
-    spec.variation = options.variation.clone();
-    spec
-}
-
-/// Whether the scenario has `start-broker`, or is only the header of an interactive session, whose commands come later.
-fn may_start_brokers(scenario: &Scenario) -> bool {
-    scenario
-        .all_commands()
-        .all(|command| command.as_declaration().is_some())
-        || scenario.all_commands().any(|command| {
-            matches!(
-                command.action(),
-                Some(Action::Client(ClientAction::StartBroker(..)))
-            )
-        })
-}
-
-/// Without a `quorum` declaration, the quorum is dynamic if some directory is formatted for a dynamic quorum.
-fn implied_quorum(scenario: &Scenario) -> QuorumKind {
-    let formats = scenario.all_commands().filter_map(as_format);
-    let formats: Vec<Option<FormatVoters>> = formats.map(|format| format.voters).collect();
-    let dynamic = formats.iter().flatten().any(|voters| match voters {
-        FormatVoters::Standalone | FormatVoters::InitialControllers => true,
-        // In a static quorum, the tool would refuse the option instead of the mistake in it.
-        FormatVoters::FlawedControllers(_) => !formats.contains(&None),
-        FormatVoters::NoInitialControllers => false,
-    });
-    if dynamic {
-        QuorumKind::Dynamic
-    } else {
-        QuorumKind::Static
     }
 }
