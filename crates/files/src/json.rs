@@ -11,7 +11,7 @@ use invariants::Violation;
 use raft_log::batch::{Batch, RecordView};
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
-use scenario::is_secret;
+use releases::secrets::is_secret;
 use serde::Serialize;
 use serde_json::{Value, json};
 use terminal::{CommandError, Console};
@@ -70,7 +70,7 @@ pub fn record(record: &VersionedRecord, secrets: Secrets) -> Value {
     record.accept(&mut fields);
     let mut data = fields.finish();
     if let Some(field) =
-        scenario::token_id_field(&record.record).filter(|_| secrets != Secrets::Shown)
+        releases::secrets::token_id_field(&record.record).filter(|_| secrets != Secrets::Shown)
     {
         data[field] = "(redacted)".into();
     }

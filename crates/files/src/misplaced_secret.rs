@@ -1,7 +1,7 @@
 //! Detects passwords that a typo has moved into a property name or into another property's value, so that they are never printed.
 
 use releases::may_be_secret;
-use scenario::embedded_secrets::{as_key, end_of_secret_key, joined_line_start};
+use releases::secrets::{as_key, end_of_secret_key, joined_line_start};
 use terminal::Diagnosis;
 
 /// Whether an environment variable may hold a secret. True for any non-`KAFKA_` variable, which could be interpolated into a password.

@@ -1,6 +1,6 @@
 /// Returns a config's value for a violation message, or `(redacted)` if it may be a secret.
 pub(crate) fn redact_if_secret<'a>(key: &str, value: &'a str) -> &'a str {
-    if scenario::is_secret(key, value) {
+    if releases::secrets::is_secret(key, value) {
         "(redacted)"
     } else {
         value

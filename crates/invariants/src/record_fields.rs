@@ -53,7 +53,7 @@ impl RecordFields {
         // A record that cannot be encoded and decoded is described by its type and the fields that could be read.
         _ = record.encode(&mut value);
         let is_public = matches!(&record.record, MetadataRecord::Config(config)
-            if !scenario::is_secret(&config.name, config.value.as_deref().unwrap_or_default()));
+            if !releases::secrets::is_secret(&config.name, config.value.as_deref().unwrap_or_default()));
         let collector = Collector {
             value: &value,
             is_public,
@@ -62,7 +62,7 @@ impl RecordFields {
         };
         _ = VersionedRecord::decode_traced(&value, &collector);
         let mut fields = collector.fields.into_inner();
-        let token_id = scenario::token_id_field(&record.record);
+        let token_id = releases::secrets::token_id_field(&record.record);
         for field in fields
             .iter_mut()
             .filter(|field| Some(field.name) == token_id)

@@ -56,6 +56,7 @@ mod rpc;
 pub mod rule;
 pub mod rules;
 pub mod safeguards;
+pub mod secrets;
 pub mod storage;
 mod supported_configs;
 pub mod topic_configs;

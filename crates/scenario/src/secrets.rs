@@ -2,15 +2,18 @@
 //!
 //! A mask replaces each byte by `*`, so all positions in the text stay the same.
 
+use releases::secrets::{
+    assigned_secret_start, ends_key, is_secret, is_token_id, joined_line_start, looks_secret,
+    mask_urls, mask_value,
+};
 use releases::{is_known_key, may_be_secret};
 
 use crate::action::{ClientAction, Declaration, MetadataRequest, NodeName};
 use crate::condition::{Condition, Entity, Fact};
-use crate::embedded_secrets::{is_token_id, joined_line_start};
 use crate::old::parse_command_as_written;
 use crate::token::tokenize;
 use crate::verbs::declaration::NODE_GROUPS;
-use crate::{Command, Problem, Span, mask_urls};
+use crate::{Command, Problem, Span};
 
 /// The word for the ACLs of delegation tokens.
 const TOKEN_RESOURCE: &str = "delegation-token";
@@ -184,7 +187,7 @@ fn mask_command(line: &str) -> Option<String> {
         {
             Some(key.len() + 1)
         }
-        _ => [value_start_in_word(word), joined_line_start(word)]
+        _ => [assigned_secret_start(word), joined_line_start(word)]
             .into_iter()
             .flatten()
             .min(),
@@ -317,8 +320,6 @@ enum TextKind {
     Command,
     /// A comment or output, in which `set` and `password` are ordinary words.
     Prose,
-    /// One word of a command. A secret can only follow `=`, or a known key and a space.
-    Word,
 }
 
 /// Masks everything after the first word that may be the key of a secret.
@@ -331,38 +332,24 @@ fn mask_heuristically(text: &str, kind: TextKind) -> String {
     }
 }
 
-fn value_start_in_word(word: &str) -> Option<usize> {
-    value_start(word, TextKind::Word)
-}
-
 /// The byte offset after the first key whose value may be a secret; `None` if there is no such key.
 fn value_start(text: &str, kind: TextKind) -> Option<usize> {
     const SETTERS: [&str; 4] = ["set", "append", "subtract", "config"];
-    const SECRET_MARKERS: [&str; 4] = ["passw", "passphrase", "secret", "jaas"];
-    let ends_word = |c: char| !c.is_alphanumeric() && !"._-".contains(c);
     let (mut offset, mut follows_setter, mut has_setter) = (0, false, false);
-    for piece in text.split_inclusive(ends_word) {
+    for piece in text.split_inclusive(ends_key) {
         offset += piece.len();
-        let word = piece.trim_end_matches(ends_word);
+        let word = piece.trim_end_matches(ends_key);
         let names_nodes = follows_setter && NODE_GROUPS.contains(&word);
         if names_nodes || word.bytes().all(|byte| byte.is_ascii_digit()) {
             continue;
         }
         let is_assigned = piece.ends_with('=');
         let is_dotted = word.trim_matches('.').contains('.');
-        let looks_secret = || {
-            let word = word.to_lowercase();
-            SECRET_MARKERS.iter().any(|part| word.contains(part))
-        };
         let is_key = match kind {
-            TextKind::Command => follows_setter || has_setter && is_dotted || looks_secret(),
-            TextKind::Prose => follows_setter && is_dotted || is_assigned && looks_secret(),
-            TextKind::Word => looks_secret(),
+            TextKind::Command => follows_setter || has_setter && is_dotted || looks_secret(word),
+            TextKind::Prose => follows_setter && is_dotted || is_assigned && looks_secret(word),
         };
-        if (is_key || is_known_key(word))
-            && may_be_secret(word)
-            && (is_assigned || kind != TextKind::Word || is_known_key(word) && piece.ends_with(' '))
-        {
+        if (is_key || is_known_key(word)) && may_be_secret(word) {
             return Some(offset);
         }
         follows_setter = SETTERS.contains(&word);
@@ -381,22 +368,4 @@ fn asterisks(value: &str) -> String {
         }
     };
     value.chars().map(mask_char).collect()
-}
-
-/// The position from which the value of a public config may be a secret, because the name of one precedes it.
-pub fn secret_start(value: &str) -> Option<usize> {
-    let assigned = value.contains(['=', ' ']).then_some(value);
-    let assigned = assigned.and_then(value_start_in_word);
-    assigned.into_iter().chain(joined_line_start(value)).min()
-}
-
-/// Replaces by `*` each byte of the value of a public config that may belong to a secret.
-pub fn mask_value(value: &str) -> String {
-    let start = secret_start(value).unwrap_or(value.len());
-    mask_urls(value)[..start].to_owned() + &"*".repeat(value.len() - start)
-}
-
-/// Whether this value of a config may be a credential, or contain one.
-pub fn is_secret(key: &str, value: &str) -> bool {
-    may_be_secret(key) || mask_value(value) != value
 }

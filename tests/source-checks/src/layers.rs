@@ -63,7 +63,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ),
     (
         "invariants",
-        "config determinism image listener node protocol raft raft-log records releases scenario",
+        "config determinism image listener node protocol raft raft-log records releases",
     ),
     (
         "scenario",

@@ -11,7 +11,7 @@ use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use records::visit::{Secrecy, Visitor};
 use records::wire::{FieldTrace, Path};
-use scenario::is_secret;
+use releases::secrets::is_secret;
 
 /// A field of a record, with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,7 +62,7 @@ fn fields_of(batch: &Batch, view: &RecordView) -> Vec<RecordField> {
     } else if let Ok(decoded) = VersionedRecord::decode_traced(value, &collector) {
         should_redact = !matches!(&decoded.record, MetadataRecord::Config(config)
             if !is_secret(&config.name, config.value.as_deref().unwrap_or_default()));
-        token_id = scenario::token_id_field(&decoded.record);
+        token_id = releases::secrets::token_id_field(&decoded.record);
     }
     for mut field in collector.fields.into_inner() {
         if token_id == Some(field.name.as_str()) {

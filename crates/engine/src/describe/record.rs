@@ -8,7 +8,7 @@ use records::build::{Build, Schemas};
 use records::control::ControlRecord;
 use records::feature::{FeatureTable, MetadataVersion, ReleaseLine};
 use records::metadata::{MetadataRecord, VersionedRecord};
-use scenario::is_secret;
+use releases::secrets::is_secret;
 
 /// One record of a batch, as text.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -124,7 +124,7 @@ fn describe(record: &VersionedRecord) -> String {
         }
         _ => {
             let mut fields = OneLineFormatter::default();
-            fields.secret_field = scenario::token_id_field(&record.record);
+            fields.secret_field = releases::secrets::token_id_field(&record.record);
             record.accept(&mut fields);
             format!("{} {}", record.record.type_name(), fields.finish())
         }

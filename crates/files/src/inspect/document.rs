@@ -6,7 +6,7 @@ use raft_log::leader_epochs::EpochEntry;
 use raft_log::quorum_state::{QuorumStateFile, QuorumStateVersion};
 use raft_log::{Corrupt, Damage};
 use releases::may_print_key;
-use scenario::is_secret;
+use releases::secrets::is_secret;
 use serde::Serialize;
 use serde::ser::{SerializeMap as _, Serializer};
 use serde_json::{Value, json};

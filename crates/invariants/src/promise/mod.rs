@@ -88,7 +88,9 @@ fn describe(record: &MetadataRecord) -> String {
             "partition {} of topic {}",
             change.partition_id, change.topic_id
         ),
-        MetadataRecord::AccessControlEntry(acl) if scenario::token_id_field(record).is_some() => {
+        MetadataRecord::AccessControlEntry(acl)
+            if releases::secrets::token_id_field(record).is_some() =>
+        {
             format!("{} on a delegation token", acl.principal)
         }
         MetadataRecord::AccessControlEntry(acl) => {

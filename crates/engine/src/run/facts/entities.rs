@@ -173,6 +173,6 @@ fn describe_config(key: &str, value: &str) -> String {
     if releases::may_be_secret(key) {
         "it exists, and its value is not shown".to_owned()
     } else {
-        format!("its value is {}", scenario::mask_value(value))
+        format!("its value is {}", releases::secrets::mask_value(value))
     }
 }

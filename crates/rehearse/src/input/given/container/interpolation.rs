@@ -120,7 +120,8 @@ pub(super) fn printable_names(
     text: &str,
     location: &str,
 ) -> Vec<String> {
-    let is_secret = || variable.is_some_and(may_hold_secret) || scenario::mask_urls(text) != text;
+    let is_secret =
+        || variable.is_some_and(may_hold_secret) || releases::secrets::mask_urls(text) != text;
     if unset.is_empty() || !is_secret() {
         return unset.into_iter().collect();
     }

@@ -96,7 +96,7 @@ impl Masker {
             Err(error) => return erase_unreadable_record(value, error.position()),
         };
         erase_unknown_tagged_fields(value, &fields);
-        let token_id = scenario::token_id_field(&record);
+        let token_id = releases::secrets::token_id_field(&record);
         for (role, bytes) in fields {
             match (role, &record) {
                 (Role::Secret, MetadataRecord::Config(config)) => {
@@ -115,19 +115,19 @@ impl Masker {
 
     fn mask_config(&mut self, config: &ConfigRecord, value: &mut [u8]) {
         let text = config.value.as_deref().unwrap_or_default();
-        if value.is_empty() || !scenario::is_secret(&config.name, text) {
+        if value.is_empty() || !releases::secrets::is_secret(&config.name, text) {
             return;
         }
         let is_whole = releases::may_be_secret(&config.name) || text.len() != value.len();
         let masked = if is_whole {
             vec![MASK; value.len()]
         } else {
-            scenario::mask_urls(text).into_bytes()
+            releases::secrets::mask_urls(text).into_bytes()
         };
         if !self.has_masked_fields && (is_whole || masked != value) {
             self.replace(&config.name, value, &masked);
         }
-        let start = scenario::secret_start(text);
+        let start = releases::secrets::secret_start(text);
         if let Some(start) = start.filter(|start| !is_whole && *start < value.len()) {
             let rest = &mut value[start..];
             self.replace(&config.name, rest, &vec![MASK; rest.len()]);

@@ -101,7 +101,9 @@ impl<'a> Expansion<'a> {
         self.charged_bytes += expanded.len().max(text.len()) as u64;
         let mut node = node.with_value(Value::Text(expanded.into()));
         let (variable, value) = match (variable, text.split_once('=')) {
-            (None, Some((name, value))) if scenario::mask_urls(name) == name => (Some(name), value),
+            (None, Some((name, value))) if releases::secrets::mask_urls(name) == name => {
+                (Some(name), value)
+            }
             _ => (variable, text),
         };
         node.unset = printable_names(interpolation.unset, variable, value, &node.location());

@@ -4,7 +4,8 @@
 use std::sync::LazyLock;
 
 use records::metadata::MetadataRecord;
-use releases::{known_keys, may_be_secret};
+
+use crate::{known_keys, may_be_secret};
 
 /// The resource type of an ACL whose resource name is the id of a delegation token, or a prefix of it.
 const DELEGATION_TOKEN: i8 = 6;
@@ -89,7 +90,7 @@ pub fn token_id_field(record: &MetadataRecord) -> Option<&'static str> {
 
 #[cfg(test)]
 mod tests {
-    use crate::mask_value;
+    use crate::secrets::mask_value;
 
     #[test]
     fn only_what_follows_the_name_of_a_secret_is_masked() {
