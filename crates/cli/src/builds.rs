@@ -4,10 +4,10 @@ use std::io;
 
 use engine::describe::{escape_unprintable, shell};
 use jvm::Jars;
+use output::Block;
 use releases::Release;
 use serde::Serialize;
 use terminal::{Console, Diagnosis};
-use viewer::summary::Block;
 
 use crate::jars_args::{self, PREFIX};
 

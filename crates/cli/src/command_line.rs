@@ -4,9 +4,9 @@ use std::ffi::OsString;
 
 use clap::{CommandFactory as _, FromArgMatches as _};
 use files::invisible::Invisible;
+use output::{Block, Summary, Tone};
 use terminal::guard::{Guard, Stream};
 use terminal::{CommandError, Console, Diagnosis, Exit, Layout, Style};
-use viewer::summary::{Block, Summary, Tone};
 
 use crate::verdict::{Ending, Requested};
 use crate::{cli, command, help};

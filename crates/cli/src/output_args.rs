@@ -1,9 +1,9 @@
 //! The options for printing reports.
 
 use clap::{Arg, ArgAction, Args};
+use output::Summary;
 use serde::Serialize;
 use terminal::{CommandError, Console, Detail};
-use viewer::summary::Summary;
 
 use crate::given_args::GivenArgs;
 

@@ -16,10 +16,10 @@ use engine::judge::{Acceptance, JudgedViolation, Judgement, KnownBugsHit, Status
 use engine::playback::Options;
 use invariants::{Breach, Violation};
 use itertools::join;
+use output::{Block, Summary, Tone};
 use releases::{Severity, harm};
 use scenario::Scenario;
 use search::{InputFiles, RemedyEffect, ScenarioInputs};
-use viewer::summary::{Block, Summary, Tone};
 
 pub(crate) use self::cluster_state::ClusterState;
 use self::impact::exit_remedy;
@@ -27,7 +27,7 @@ pub(crate) use self::impact::impact;
 pub(crate) use self::trial::FailedLine;
 pub(crate) use self::workaround::known_bug_steps;
 use self::workaround::{tried_steps, try_remedy};
-use crate::output::strings;
+use crate::printing::strings;
 
 /// A violation with its consequences, or the runs of a search that have the same one.
 #[derive(Clone, Debug, Default)]

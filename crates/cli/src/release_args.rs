@@ -10,7 +10,7 @@ use engine::run::BugOverrides;
 use releases::{KNOWN_BUGS, Release, RuleChange, RuleError, Rules};
 use terminal::Diagnosis;
 
-use crate::output::strings;
+use crate::printing::strings;
 
 /// The options of a command that follows one release's rules.
 #[derive(Clone, Debug, Args)]

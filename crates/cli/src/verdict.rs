@@ -12,17 +12,17 @@ use clap::Args;
 use engine::judge::{AcceptedBugs, Batch, Conclusion, Doubt, ResultCounts, RunResult};
 use files::new_folder::check_different;
 use itertools::join;
+use output::{Block, Summary, Tone};
 use serde::Serialize;
 use serde_json::Value;
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
-use viewer::summary::{Block, Summary, Tone};
 
 use self::errors::ErrorDocument;
 use self::junit::Case;
 pub(crate) use self::requested::{Ending, Requested};
 use crate::accept::known_bugs_document;
-use crate::output::strings;
 use crate::output_args::{OutputArgs, OutputFormat};
+use crate::printing::strings;
 use crate::problems::sentence;
 
 /// The forms in which a verdict is given.

@@ -1,8 +1,8 @@
 //! Formats an error in the text of a scenario: the line, a marker, the description and a suggestion.
 
+use output::{Block, Summary, Tone};
 use scenario::Problem;
 use terminal::{Layout, Style};
-use viewer::summary::{Block, Summary, Tone};
 
 use super::scenarios::ScenarioText;
 

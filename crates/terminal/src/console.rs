@@ -2,8 +2,8 @@
 
 use std::io::{self, Write};
 
-pub use viewer::summary::Tone;
-use viewer::summary::{Block, Summary};
+pub use output::Tone;
+use output::{Block, Summary};
 
 pub use crate::style::Style;
 use crate::{Detail, Layout};

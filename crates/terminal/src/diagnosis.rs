@@ -4,7 +4,7 @@ use std::{fmt, io};
 
 use determinism::escape_unprintable;
 use disk::tree::SkippedEntry;
-use viewer::summary::{Block, Summary, Tone};
+use output::{Block, Summary, Tone};
 
 /// The maximum number of unreadable files that an error lists. The rest are only counted.
 pub const MAX_LISTED: usize = 20;

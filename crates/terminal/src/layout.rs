@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer};
 use determinism::escape_unprintable;
-use viewer::summary::{Block, GLUE, Snippet, Summary, Tone};
+use output::{Block, GLUE, Snippet, Summary, Tone};
 
 use self::wrap::{width_of, wrap};
 use crate::Style;
@@ -168,7 +168,6 @@ impl Layout {
                 lines.extend(self.headline(summary, indent));
                 self.body(&summary.blocks, indent + INDENT, lines);
             }
-            _ => {}
         }
     }
 

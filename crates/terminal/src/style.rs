@@ -2,7 +2,7 @@
 
 use std::ffi::OsStr;
 
-use viewer::summary::Tone;
+use output::Tone;
 
 /// Whether escape codes can be printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

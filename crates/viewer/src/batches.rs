@@ -6,6 +6,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
 use engine::describe::{RecordField, batch_lines, counted, record_fields};
+use output::MappedSlice;
 use raft_log::batch::{BATCH_OVERHEAD, Batch, Checksum, read_batches_with};
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
@@ -14,7 +15,7 @@ use serde_json::Value;
 
 use crate::budget::{Budget, MAX_LISTED_BATCHES};
 use crate::embedded::Omission;
-use crate::{MappedSlice, redact};
+use crate::redact;
 
 /// The batches of all logs and files, without duplicates.
 #[derive(Default)]

@@ -2,8 +2,8 @@
 
 use std::fmt::{self, Write};
 
-use crate::summary::{Block, GLUE, Summary, Table, Tone};
 use determinism::escape_unprintable;
+use output::{Block, GLUE, Summary, Table, Tone};
 
 /// The element `#result`.
 pub(crate) fn result_section(summary: &Summary, is_of_only_run: bool) -> impl fmt::Display {
@@ -149,7 +149,7 @@ pub(crate) fn escape_html(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use crate::summary::Cell;
+    use output::Cell;
 
     use super::*;
 

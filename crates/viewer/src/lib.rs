@@ -20,14 +20,12 @@ mod events;
 mod exports;
 mod grid;
 mod html;
-mod mapped_slice;
 mod recording;
 mod redact;
 mod report;
 mod request;
 
 mod saved;
-pub mod summary;
 
 use std::io::{self, BufWriter, Write};
 
@@ -39,7 +37,6 @@ use engine::playback::{Options, States};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 pub use grid::{Grid, GridCell, GridRow};
-pub use mapped_slice::MappedSlice;
 pub use recording::Recording;
 use recording::ReportRun;
 use releases::{KNOWN_BUGS, Release};
@@ -234,7 +231,7 @@ mod tests {
     fn a_playground_is_not_a_report() {
         let (mut playground, mut report) = (Vec::new(), Vec::new());
         write_playground(&mut playground, &[]).expect("memory can be written");
-        let verdict = crate::summary::Summary::section("");
+        let verdict = output::Summary::section("");
         let with_verdict = Report {
             summary: Some(&verdict),
             ..Report::default()

@@ -8,6 +8,8 @@ use engine::judge::{self, Judgement, Transcript};
 use engine::playback::{
     Files, FinalNodeState, MAX_RECORDED_BYTES, Options, ScenarioOutcome, StateChange, StateDelta,
 };
+use output::MappedSlice;
+use output::Tone;
 use releases::Release;
 use scenario::{LineColumn, Problem, Scenario};
 use search::{ScenarioInputs, cause_of_violation};
@@ -15,13 +17,12 @@ use serde::Serialize;
 use serde::ser::{SerializeMap, Serializer};
 use serde_json::{Value, json};
 
+use crate::Report;
 use crate::batches::{Batches, FilePart, to_i64};
 use crate::budget::Budget;
 use crate::embedded::{Embedding, Omission};
 use crate::events::EventEncoder;
 use crate::saved::{Download, DownloadError};
-use crate::summary::Tone;
-use crate::{MappedSlice, Report};
 
 /// A finished run of a scenario.
 #[derive(Clone, Copy, Debug)]

@@ -1,4 +1,5 @@
-use crate::summary::Summary;
+use output::Summary;
+
 use crate::{DistributionTable, Embedding, Grid};
 
 /// The content and options of an HTML report that apply to all of its runs.

@@ -5,9 +5,9 @@ use crate::workspace::{Package, packages, root};
 
 /// The crates in layers. A crate may use those of earlier layers only.
 const LAYERS: &[&[&str]] = &[
-    &["determinism", "simulations"],
+    &["determinism", "simulations", "output"],
     &["disk", "records"],
-    &["raft-log", "releases"],
+    &["raft-log", "releases", "terminal"],
     &["config", "listener", "protocol"],
     &["image", "raft", "storage-tool", "scenario"],
     &["quorum-controller"],
@@ -16,7 +16,6 @@ const LAYERS: &[&[&str]] = &[
     &["engine"],
     &["search", "jvm"],
     &["upgrade", "viewer"],
-    &["terminal"],
     &["files"],
     &["campaign"],
     // The tools for real clusters are a leaf: only the program and the library use them.
@@ -29,7 +28,7 @@ const LAYERS: &[&[&str]] = &[
 const ALLOWED: &[(&str, &str)] = &[
     ("determinism", ""),
     ("disk", "determinism"),
-    ("terminal", "determinism disk viewer"),
+    ("terminal", "determinism disk output"),
     ("records", "determinism"),
     ("raft-log", "determinism disk records"),
     ("releases", "records"),
@@ -80,7 +79,8 @@ const RESTRICTED_LIBRARIES: &[(&str, &[&str])] = &[
     (
         "serde",
         &[
-            "raft-log", "engine", "rehearse", "viewer", "files", "campaign", "cli", "live",
+            "raft-log", "engine", "output", "rehearse", "viewer", "files", "campaign", "cli",
+            "live",
         ],
     ),
     (

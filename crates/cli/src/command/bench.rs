@@ -8,13 +8,13 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 use determinism::{Digest, Time};
 use engine::describe::counted;
+use output::{Block, Summary, Tone};
 use releases::Release;
 use search::explore::{BugOverrides, DEFAULT_VOTERS, Exploration, RunMetrics, Workload};
 use serde::Serialize;
 use serde_json::{Value, json};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 use upgrade::{Brokers, Generator};
-use viewer::summary::{Block, Summary, Tone};
 
 use crate::given_args::one_of;
 use crate::output_args::{OutputArgs, OutputFormat};

@@ -2,10 +2,10 @@
 
 use engine::judge::{CheckResult, Checks, omission_notes, stop_warnings};
 use invariants::{Period, Subject};
+use output::Block;
 use serde_json::{Value, json};
-use viewer::summary::Block;
 
-use crate::output::{strings, without_empty};
+use crate::printing::{strings, without_empty};
 
 /// The parts that a check has left out. One without a subject and times is a part of the run that is not described further.
 fn skipped_parts(checks: &Checks, id: &str) -> Vec<Value> {

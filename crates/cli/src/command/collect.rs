@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use files::json::Secrets;
 use files::new_folder::{Access, check_new_file, discard_partial_file, write_error};
+use output::{Block, Summary, Tone, whole};
 use rehearse::input::collect::{Checksums, Collector, Masking, Report};
 use terminal::diagnosis::MAX_LISTED;
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit, Interrupt};
-use viewer::summary::{Block, Summary, Tone, whole};
 
 /// The number of partition folders to read between two progress lines. A progress bar needs a TTY, which `kubectl exec` may lack.
 const PROGRESS_INTERVAL: usize = 4000;

@@ -9,6 +9,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use engine::describe::counted;
+use output::Block;
 use records::NodeId;
 use rehearse::input::given::InputNode;
 use rehearse::recovery::{Deployment, Diagnosis, Setting, Syntax};
@@ -16,14 +17,13 @@ use rehearse::verdict::ProblemKind;
 use rehearse::{ClientSettings, Workers as _};
 use serde_json::json;
 use terminal::{CommandError, Console, Exit};
-use viewer::summary::Block;
 
 use super::rehearse::path_file::{PathFile, read_text};
 use super::rehearse::runner::Runner;
 use super::rehearse::settings::cluster_options;
 use super::rehearse::{CopiesArgs, cluster, report_interruption};
 use crate::log_args::LogArgs;
-use crate::output::joined;
+use crate::printing::joined;
 use crate::verdict::{CommandOutcome, VerdictArgs, exit_status};
 
 const AFTER_HELP: &str = "\

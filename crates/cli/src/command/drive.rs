@@ -7,10 +7,10 @@ use crate::drive::schedule::{MAX_LINE_BYTES, ScheduleSession, read_lines};
 use clap::Args;
 use engine::judge::{Batch, Exits, Judgement, Policy, stop_warnings};
 use itertools::join;
+use output::{Block, Summary};
 use releases::Release;
 use terminal::diagnosis::MAX_LISTED;
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
-use viewer::summary::{Block, Summary};
 
 use crate::accept::AcceptArgs;
 use crate::log_args::LogArgs;

@@ -8,14 +8,14 @@ use config::properties::Properties;
 use engine::describe::{counted, shell};
 use files::new_folder::NewFolder;
 use files::scenarios;
+use output::{Block, Summary, Table, Tone, whole};
 use scenario::nearest;
 use serde_json::{Value, json};
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
-use viewer::summary::{Block, Summary, Table, Tone, whole};
 
 use super::run::{RunArgs, run_sources};
-use crate::output::strings;
 use crate::output_args::OutputArgs;
+use crate::printing::strings;
 
 /// The relative path and the content of a file.
 type EmbeddedFile = (&'static str, &'static [u8]);

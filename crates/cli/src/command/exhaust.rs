@@ -28,7 +28,7 @@ use super::run::render::{print_search_warnings, print_warnings};
 use super::{observe, outcomes};
 use crate::accept::AcceptArgs;
 use crate::jobs_args::JobsArgs;
-use crate::output::{check_output_file, line_at, print_if_error, reject};
+use crate::printing::{check_output_file, line_at, print_if_error, reject};
 use crate::release_args::{OverrideArgs, release_parser};
 use crate::verdict::{CommandOutcome, VerdictArgs};
 

@@ -45,7 +45,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 pub use self::arguments::ExploreArgs;
 pub(crate) use self::arguments::parse_time_limit;
 
-use crate::output::check_output_file;
+use crate::printing::check_output_file;
 
 fn check_options_and_output_paths(args: &ExploreArgs) -> Result<(), Diagnosis> {
     if args.runs_upgrade_paths() && args.profile != ProfileKind::Latest {

@@ -5,7 +5,7 @@ mod finding;
 use engine::describe::counted;
 use engine::judge::{Batch, CheckResult, Checks, Status};
 use itertools::join;
-use viewer::summary::{Block, Summary, Table, whole};
+use output::{Block, Summary, Table, whole};
 
 pub(super) use self::finding::Finding;
 use super::checks::skip_blocks;

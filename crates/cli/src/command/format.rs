@@ -10,6 +10,7 @@ use clap::Args;
 use disk::{Disk as _, StdDisk};
 use files::json::Secrets;
 use itertools::join;
+use output::{Summary, Tone};
 use records::Uuid;
 use records::metadata::MetadataRecord;
 use rehearse::input::config_file::read_config;
@@ -22,7 +23,6 @@ use storage_tool::{
     QuorumFlag, ValueSource, plan,
 };
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
-use viewer::summary::{Summary, Tone};
 
 use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::ReleaseArgs;
@@ -240,7 +240,7 @@ fn print(
     for (directory, problem) in &plan.unreadable {
         console.notify(&format!(
             "{} is left alone: {problem}",
-            viewer::summary::whole(directory)
+            output::whole(directory)
         ))?;
     }
     match args.output.format() {

@@ -10,14 +10,14 @@ use files::new_folder::Access;
 use live::recording::Start;
 use live::{IgnoredProperties, LiveError, LiveNode, Options};
 use node::Termination;
+use output::{Block, Summary, Tone};
 use rehearse::input::config_file::read_config;
 use rehearse::input::system_draws::random_uuid;
 use releases::Release;
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
 use tracing::level_filters::LevelFilter;
-use viewer::summary::{Block, Summary, Tone};
 
-use crate::output::check_output_file;
+use crate::printing::check_output_file;
 
 pub use self::args::LiveArgs;
 

@@ -14,14 +14,14 @@ use engine::with_expected_violations;
 use files::loader::Loader;
 use files::problems::LocatedProblem;
 use files::scenarios::{self, ScenarioText};
+use output::{Block, Summary, Tone, whole};
 use scenario::action::Declaration;
 use scenario::{Scenario, Statement, VERSION, old};
 use terminal::{CommandError, Console, Detail, Exit};
-use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::run::report::{RunReport, with_text};
 use super::run::{findings, run_scenario};
-use crate::output::{line_at, nonzero, overwrite, reject};
+use crate::printing::{line_at, nonzero, overwrite, reject};
 
 const AFTER_HELP: &str = "\
 Every command reads older files as they are, so converting them is optional. A converted file has the same run and the same result, \

@@ -7,14 +7,14 @@ use engine::describe::{counted, nodes, version_name};
 use engine::run::{Answer, Question};
 use files::scenarios::ScenarioText;
 use itertools::join;
+use output::{Block, Summary};
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use scenario::Problem;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 use terminal::Diagnosis;
-use viewer::summary::{Block, Summary};
 
-use crate::output::node_numbers;
+use crate::printing::node_numbers;
 use crate::vary::parse_checked;
 
 /// The option that groups runs.

@@ -16,7 +16,7 @@ use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 use terminal::Console;
 
-use crate::output::node_numbers;
+use crate::printing::node_numbers;
 
 /// The bootstrap outcomes of many runs, and which invariant checks ran. `Run` identifies a run, so that it can be reproduced.
 #[derive(Debug)]

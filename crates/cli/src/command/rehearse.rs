@@ -23,7 +23,7 @@ use terminal::{CommandError, Console, Detail, Exit};
 pub use self::args::{CopiesArgs, RehearseArgs};
 use self::prepared::{Judged, Prepared};
 use super::outcomes;
-use crate::output::print_if_error;
+use crate::printing::print_if_error;
 use crate::verdict::{self, VerdictArgs};
 
 /// Runs the command.

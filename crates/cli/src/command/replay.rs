@@ -14,12 +14,12 @@ use files::json::Secrets;
 use files::limits::MAX_RECORDED_RUN_BYTES;
 use files::loader::Loader;
 use files::scenarios;
+use output::{Block, Summary, Tone};
 use releases::Release;
 use scenario::secrets::{is_same_output, output_without_secrets};
 use serde::{Deserialize, Serialize};
 use serde_json::error::Category;
 use terminal::{CommandError, Console, Diagnosis, Exit};
-use viewer::summary::{Block, Summary, Tone};
 use world::TraceOptions;
 
 use self::trace::{LineMessage, RunTrace, TraceEvent};
@@ -27,8 +27,8 @@ use super::run;
 use super::run::document::{FORMAT_VERSION, Include, document};
 use super::run::insertion::FileLines;
 use super::run::report::{RunReport, with_text};
-use crate::output::reject;
 use crate::output_args::OutputArgs;
+use crate::printing::reject;
 use crate::release_args::{OverrideArgs, release_parser};
 
 const AFTER_HELP: &str = "\

@@ -32,11 +32,11 @@ use files::json::Secrets;
 use files::new_folder::Access;
 use files::scenarios;
 use files::scenarios::ScenarioText;
+use output::Summary;
 use releases::Release;
 use terminal::{
     CommandError, Console, Diagnosis, Exit, Interrupt, catch_interrupt, progress_bar, with_progress,
 };
-use viewer::summary::Summary;
 
 use self::answer::Answer;
 pub use self::args::RunArgs;
@@ -47,7 +47,7 @@ pub(crate) use self::execution::{
 use self::report::{RunReport, batch_of};
 use super::outcomes;
 use crate::builds::Builds;
-use crate::output::{overwrite, print_if_error};
+use crate::printing::{overwrite, print_if_error};
 
 /// Runs the command.
 pub fn run(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> {

@@ -15,11 +15,11 @@ use files::new_folder::Access;
 use files::problems::LocatedProblem;
 use files::scenarios;
 use files::scenarios::{ScenarioText, rebase_paths, write_new};
+use output::Block;
 use releases::Release;
 use scenario::without_secrets;
 use search::{DEFAULT_EVENT_BUDGET, ShrunkScenario};
 use terminal::{CommandError, Console, Diagnosis, Exit, catch_interrupt};
-use viewer::summary::Block;
 
 use self::result::{ShrinkResult, shrink, with_violation_comment, without_try};
 pub(crate) use self::shrinker::{Shrinker, filter_for};
@@ -30,8 +30,8 @@ use crate::command::rerun_args::RerunArgs;
 use crate::given_args::GivenArgs;
 use crate::jars_args::{self, JarsArgs};
 use crate::jobs_args::JobsArgs;
-use crate::output::{check_output_file, reject};
 use crate::output_args::{OutputArgs, OutputFormat};
+use crate::printing::{check_output_file, reject};
 
 const AFTER_HELP: &str = "\
 The result preserves the first violation that no known bug explains, or else the first one that is not accepted: the same invariant, violated in the same \

@@ -26,7 +26,7 @@ use super::run::html::HtmlOptions;
 use super::run::render::{print_search_warnings, print_warnings};
 use super::run::report::reproducer;
 use crate::builds::Builds;
-use crate::output::{print_if_error, reject};
+use crate::printing::{print_if_error, reject};
 use crate::verdict::CommandOutcome;
 
 /// Runs the command.

@@ -6,7 +6,7 @@ use world::PendingMessage;
 
 use super::bodies;
 use super::setup::Setup;
-use crate::output::without_empty;
+use crate::printing::without_empty;
 
 /// A message that was sent, and that no command has delivered or dropped yet.
 #[derive(Clone, Debug)]

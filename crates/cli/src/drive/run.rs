@@ -7,7 +7,7 @@ use super::driver_node::ProcessStatus;
 use super::exception::Exception;
 use super::in_flight::DropFilter;
 use super::state_machine::Drive;
-use crate::output::without_empty;
+use crate::printing::without_empty;
 
 /// Maximum number of deliveries, drops, polls and clock advances in one run. A run with more is assumed not to terminate.
 const MAX_STEPS: usize = 1_000_000;

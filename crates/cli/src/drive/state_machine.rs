@@ -18,7 +18,7 @@ use super::in_flight::InFlight;
 use super::setup::Setup;
 use super::state::NodeState;
 use super::{call, directories};
-use crate::output::{joined, without_empty};
+use crate::printing::{joined, without_empty};
 
 /// The process of a node; `None` if there is none. Unlike [`Drive::process`], this borrows only the world.
 pub(super) fn process_of(world: &World, node: NodeId) -> Option<&Node> {

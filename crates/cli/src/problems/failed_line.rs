@@ -8,6 +8,7 @@ use engine::observer::{JournalEntry, JournalEvent};
 use engine::run::StalledNode;
 use files::symptom::Symptom;
 use itertools::{Itertools as _, join};
+use output::Block;
 use protocol::message::Errors;
 use records::NodeId;
 use scenario::action::{ClientAction, NodeSelector};
@@ -15,7 +16,6 @@ use scenario::condition::{Clause, Fact};
 use scenario::verbs::assertion::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, Statement, duration};
-use viewer::summary::Block;
 
 use super::cluster_state::ClusterState;
 use super::open_fault::open_faults;

@@ -1,10 +1,10 @@
 //! What to do about a known bug, and whether that has helped in a rerun.
 
 use invariants::Violation;
+use output::Block;
 use releases::{KnownBug, Release, harm};
 use search::{Remedy, RemedyEffect, ScenarioInputs};
 use upgrade::Hazard;
-use viewer::summary::Block;
 
 /// Tries the remedy of a known bug on the run of `inputs`, which has `violation`.
 pub(super) fn try_remedy(

@@ -44,7 +44,7 @@ pub fn run(
     let mut stepper = match Stepper::new(source, secrets) {
         Ok(stepper) => stepper,
         Err(problem) => {
-            return crate::output::reject(console, &LocatedProblem::new(source, problem));
+            return crate::printing::reject(console, &LocatedProblem::new(source, problem));
         }
     };
     // `try_init` also installs a panic hook that restores the terminal.

@@ -1,8 +1,8 @@
 //! The errors in the usage or the input, as `--json` and `--junit` show them.
 
+use output::{Block, GLUE, Summary};
 use serde::Serialize;
 use terminal::{Exit, Layout, Style};
-use viewer::summary::{Block, GLUE, Summary};
 
 use super::junit::Case;
 

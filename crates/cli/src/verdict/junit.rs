@@ -2,9 +2,9 @@
 
 use engine::describe::escape_unprintable;
 use engine::judge::RunResult;
+use output::{GLUE, Summary};
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use terminal::{Exit, Layout, Style};
-use viewer::summary::{GLUE, Summary};
 
 /// A part of a verdict, such as one scenario or one step of a rehearsal.
 #[derive(Clone)]

@@ -1,7 +1,7 @@
 //! Renders a summary as Markdown. Its details are folded.
 
 use itertools::join;
-use viewer::summary::{Block, Cell, GLUE, Summary, Tone};
+use output::{Block, Cell, GLUE, Summary, Tone};
 
 pub(super) fn render(summary: &Summary) -> String {
     format!("### {}\n\n{}", headline(summary), blocks(&summary.blocks))
@@ -52,7 +52,6 @@ fn blocks(all: &[Block]) -> String {
             let place = escape(&format!("{}:{}", snippet.file, snippet.line));
             format!("* {place}\n{}", code(snippet.text.lines()))
         }
-        _ => String::new(),
     };
     all.iter().map(render).collect()
 }

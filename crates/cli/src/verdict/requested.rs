@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 
 use engine::judge::Batch;
 use files::new_folder::Access;
+use output::Summary;
 use terminal::{Console, Exit, Layout, Style};
-use viewer::summary::Summary;
 
 use super::{CommandOutcome, Forms, file, headline};
 use crate::report_file;

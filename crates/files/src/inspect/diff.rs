@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::counted;
+use output::{Block, Summary, Tone, whole};
 use serde::Serialize;
 use serde_json::{Value, json};
-use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::document::{batch_json, content, damage_json, skipped_entries_json};
 use super::file_report::{Content, PositionedBatch};

@@ -2,6 +2,7 @@
 
 use config::meta_properties::MetaProperties;
 use config::properties::Properties;
+use output::MappedSlice;
 use raft_log::leader_epochs::EpochEntry;
 use raft_log::quorum_state::{QuorumStateFile, QuorumStateVersion};
 use raft_log::{Corrupt, Damage};
@@ -10,7 +11,6 @@ use releases::secrets::is_secret;
 use serde::Serialize;
 use serde::ser::{SerializeMap as _, Serializer};
 use serde_json::{Value, json};
-use viewer::MappedSlice;
 
 use super::InspectReport;
 use super::file_report::{Content, FileReport, PositionedBatch};

@@ -5,12 +5,12 @@ use std::io;
 use config::java_date;
 use engine::describe::{batch_lines, counted, escape_unprintable};
 use itertools::Itertools as _;
+use output::{Block, Summary, Tone, whole};
 use raft_log::FileKind;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use serde_json::Value;
 use terminal::diagnosis::list_unreadable;
 use terminal::{Console, Detail, Layout, Style};
-use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::InspectReport;
 use super::document::content;

@@ -1,7 +1,7 @@
 //! Fits a table into a width.
 
 use comfy_table::{Attribute, Color, ColumnConstraint, ContentArrangement, Width, presets};
-use viewer::summary::{Block, Cell, Summary, Table, Tone};
+use output::{Block, Cell, Summary, Table, Tone};
 
 use super::wrap::{prepare, width_of};
 use crate::Style;

@@ -1,5 +1,5 @@
 use expect_test::expect;
-use viewer::summary::{Cell, Table, whole};
+use output::{Cell, Table, whole};
 
 use super::*;
 

@@ -1,11 +1,11 @@
 //! Breaks text into lines, between words and outside of backticks.
 
 use determinism::escape_unprintable;
+use output::whole;
 use textwrap::{Options, WordSplitter};
-use viewer::summary::whole;
 
 pub(super) fn width_of(text: &str) -> usize {
-    textwrap::core::display_width(&text.replace(viewer::summary::GLUE, " "))
+    textwrap::core::display_width(&text.replace(output::GLUE, " "))
 }
 
 /// Escapes `text`, and glues the words between backticks, since they can be a command to paste.
@@ -26,7 +26,7 @@ pub(super) fn prepare(text: &str) -> String {
 /// The lines of `text`. The first begins with `start`, and the others with `indent` spaces. A word that is too long stays whole.
 pub(super) fn wrap(text: &str, width: usize, start: &str, indent: usize) -> Vec<String> {
     // `textwrap` would count two columns for the glue. `prepare` has escaped all control characters, so one of them is free to use.
-    let text = prepare(text).replace(viewer::summary::GLUE, "\u{1}");
+    let text = prepare(text).replace(output::GLUE, "\u{1}");
     let indent = " ".repeat(indent);
     let options = Options::new(width)
         .initial_indent(start)

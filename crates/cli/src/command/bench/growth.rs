@@ -7,9 +7,9 @@ use std::{env, fs, io};
 
 use engine::playback::{self, InputFiles, Options};
 use itertools::Itertools as _;
+use output::Table;
 use search::ScenarioInputs;
 use serde::Serialize;
-use viewer::summary::Table;
 use wait4::Wait4;
 
 /// One kind of work.

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::{self, counted};
 use engine::judge::RunResult;
+use output::{Block, Summary, Tone};
 use records::NodeId;
 use rehearse::diagnose::{Cause, Finding, NodeFacts};
 use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::recovery::{Diagnosis, Rejection};
 use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Verdict};
 use rehearse::{Entity, FileDamage};
-use viewer::summary::{Block, Summary, Tone};
 
 use super::details::details;
 use super::script;

@@ -2,12 +2,12 @@
 
 use engine::describe::counted;
 use itertools::join;
+use output::{Block, Summary};
 use records::ReplicaKey;
 use rehearse::diagnose::NodeFacts;
 use rehearse::level_name;
 use rehearse::recovery::Diagnosis;
 use rehearse::verdict::Status;
-use viewer::summary::{Block, Summary};
 
 use super::script;
 use crate::command::rehearse::verbose;

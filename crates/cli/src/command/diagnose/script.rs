@@ -7,8 +7,8 @@
 use std::collections::BTreeSet;
 
 use engine::describe;
+use output::{Block, Tone};
 use rehearse::recovery::{Action, Diagnosis, Instruction, Procedure};
-use viewer::summary::{Block, Tone};
 
 type Line = (Option<Tone>, String);
 

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::results::{SearchSummary, line_numbers};
 use crate::command::checks;
-use crate::output::{node_numbers, strings, without_empty};
+use crate::printing::{node_numbers, strings, without_empty};
 
 pub(super) fn document(
     source: &ScenarioText,

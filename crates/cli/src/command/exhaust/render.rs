@@ -2,12 +2,12 @@
 
 use engine::describe::{counted, nodes};
 use itertools::Itertools as _;
+use output::{Block, Summary};
 use scenario::action::{MachineAction, MessageFault, NetworkAction, ProcessAction};
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command};
 use search::ScenarioInputs;
 use search::exhaust::{Bounds, ExhaustiveSearch};
-use viewer::summary::{Block, Summary};
 
 use super::reproduce::Reproducer;
 use super::results::{Limit, SearchSummary, line_numbers};

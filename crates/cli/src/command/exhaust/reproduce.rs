@@ -13,7 +13,7 @@ use terminal::Diagnosis;
 use crate::command::outcomes;
 use crate::command::run::report::{reproducer, with_text};
 use crate::command::run::{insertion, run_scenario_without_causes};
-use crate::output::{insertion_line, strings};
+use crate::printing::{insertion_line, strings};
 
 /// A command, and the line before which it is added; `None` for the end.
 type Insertion = (Option<usize>, Command);

@@ -11,7 +11,7 @@ use serde::Serialize;
 use super::reproduce::Reproducer;
 use crate::command::observe::{self, Group};
 use crate::command::outcomes::{self, Row};
-use crate::output::line_at;
+use crate::printing::line_at;
 
 /// The limit that stopped a search before all its paths had run.
 #[derive(Clone, Copy, Debug, Serialize)]

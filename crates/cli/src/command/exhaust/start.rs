@@ -12,7 +12,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 use super::reproduce::Reproducer;
 use crate::command::run::report::with_text;
 use crate::command::run::run_scenario;
-use crate::output::{line_at, reject};
+use crate::printing::{line_at, reject};
 
 pub(in crate::command) fn parse_line_number(text: &str) -> Result<usize, String> {
     let number = text.parse().ok().filter(|number| *number > 0);

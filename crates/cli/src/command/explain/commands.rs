@@ -1,8 +1,8 @@
 //! Explains the commands of scenarios, from the tables of `docs/scenarios.md`.
 
 use itertools::Itertools as _;
+use output::{Block, Summary, Table};
 use serde::Serialize;
-use viewer::summary::{Block, Summary, Table};
 
 use super::parts::{combined, titled};
 use crate::problems::sentence;

@@ -5,15 +5,15 @@ use std::iter::zip;
 
 use engine::describe::counted;
 use itertools::join;
+use output::{Block, Summary, Table};
 use releases::{Harm, KNOWN_BUGS, Release, RuleRow, Rules};
 use serde_json::{Value, json};
 use upgrade::Hazard;
-use viewer::summary::{Block, Summary, Table};
 
 use super::harms;
 use super::parts::{Topic, behaviour_step, titled};
 use super::terms::{self, Definition};
-use crate::output::{joined, without_empty};
+use crate::printing::{joined, without_empty};
 
 /// The rules that affect controller activation, in addition to those of the `bootstrap` component.
 const ACTIVATION_RULES: [&str; 8] = [

@@ -1,8 +1,8 @@
 //! Explains the conditions that scenario commands such as `expect` and `never` accept.
 
+use output::Block;
 use scenario::condition_table::CONDITIONS;
 use serde_json::{Value, json};
-use viewer::summary::Block;
 
 use super::parts::{Topic, combined, titled};
 

@@ -1,11 +1,11 @@
 //! Explains the error codes, exceptions and messages of Kafka, and the causes that they correspond to.
 
 use files::symptom::Symptom;
+use output::{Block, Summary, Table};
 use protocol::message::Errors;
 use rehearse::diagnose::Cause;
 use serde::Serialize;
 use serde_json::json;
-use viewer::summary::{Block, Summary, Table};
 
 use super::parts::{Topic, combined, titled};
 use super::refusals::{self, Refusal};

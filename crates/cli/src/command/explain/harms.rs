@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use output::Block;
 use releases::Harm;
 use serde_json::{Value, json};
 use upgrade::Hazard;
-use viewer::summary::Block;
 
 use crate::problems::known_bug_steps;
 

@@ -1,14 +1,14 @@
 //! The kinds of names that `explain` knows, and the names of each.
 
 use invariants::{Invariants, Skip, bug_names};
+use output::{Block, Summary, Table};
 use releases::{KNOWN_BUGS, Release, RuleRow};
 use scenario::condition_table::CONDITIONS;
 use serde_json::{Value, json};
-use viewer::summary::{Block, Summary, Table};
 
 use super::parts::{Topic, rule_rows, titled};
 use super::{commands, conditions, errors, harms, pages, terms, tickets};
-use crate::output::strings;
+use crate::printing::strings;
 
 const MAX_SUGGESTIONS: usize = 3;
 /// A shorter query is a part of too many names to suggest those.

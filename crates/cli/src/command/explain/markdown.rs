@@ -7,7 +7,7 @@ use records::feature::MetadataVersion;
 use releases::known_bugs::PATCHES;
 use releases::{KNOWN_BUGS, Release, RuleRow, RuleSet, Rules, history};
 
-use crate::output::release_names;
+use crate::printing::release_names;
 
 const INTRODUCTION: &str = "\
 # Differences between releases

@@ -5,12 +5,12 @@ use std::cmp::Reverse;
 use engine::describe::counted;
 use invariants::Invariants;
 use itertools::Itertools as _;
+use output::{Block, Summary, Table};
 use releases::history::Purpose;
 use releases::{Behaviour, KNOWN_BUGS, KnownBug, Release, RuleRow, history};
 use serde_json::{Value, json};
-use viewer::summary::{Block, Summary, Table};
 
-use crate::output::{joined, release_names};
+use crate::printing::{joined, release_names};
 
 use super::parts::{Topic, behaviour_step, combined, rule_rows, titled};
 use super::{compare, harms, markdown};

@@ -1,8 +1,8 @@
 //! What the pages and the documents of several kinds of name share.
 
+use output::{Block, Summary, Tone};
 use releases::{Behaviour, Release, RuleRow};
 use serde_json::Value;
-use viewer::summary::{Block, Summary, Tone};
 
 /// What is said about a name, as text and as JSON.
 pub(super) struct Topic {

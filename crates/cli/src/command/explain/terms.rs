@@ -1,11 +1,11 @@
 //! Defines the names that other commands print or accept, such as the kinds of recovery procedures.
 
+use output::{Block, Summary};
 use rehearse::UnknownReason;
 use rehearse::diagnose::ProcedureKind;
 use serde::Serialize;
 use serde_json::Value;
 use upgrade::Hazard;
-use viewer::summary::{Block, Summary};
 
 use super::harms;
 use super::parts::titled;

@@ -1,8 +1,8 @@
 //! Looks up the Kafka JIRA tickets that kraftsim cites but does not model as switchable bugs.
 
+use output::Block;
 use releases::history::{self, HistoryEntry, Purpose};
 use serde_json::json;
-use viewer::summary::Block;
 
 use super::parts::{Topic, titled};
 

@@ -2,8 +2,8 @@
 
 use campaign::{AcceptedBugs, StopReason, Summary};
 use engine::judge::{Acceptance, Batch, Doubt};
+use output::Block;
 use terminal::Diagnosis;
-use viewer::summary::Block;
 
 use super::arguments::ExploreArgs;
 use super::jars;

@@ -7,8 +7,8 @@ use engine::describe::counted;
 use engine::judge::Batch;
 use invariants::Violation;
 use itertools::join;
+use output::Block;
 use terminal::catch_interrupt;
-use viewer::summary::Block;
 
 use super::arguments::ExploreArgs;
 use super::checklist::{Checklist, loses_data};
@@ -44,7 +44,7 @@ pub(super) struct Findings<'a> {
 
 impl Findings<'_> {
     /// The summary. `single_run` is the run of the only seed.
-    pub(super) fn answer(&self, single_run: Option<&Replay>) -> viewer::summary::Summary {
+    pub(super) fn answer(&self, single_run: Option<&Replay>) -> output::Summary {
         let Findings { args, summary, .. } = *self;
         let releases = args.upgrade.sources_and_targets();
         let table = releases.as_ref().map(|_| UpgradeTable::new(args, summary));
@@ -107,7 +107,7 @@ impl Findings<'_> {
             .with(details::block(args, summary))
     }
 
-    fn headline(&self, has_precautions: bool) -> viewer::summary::Summary {
+    fn headline(&self, has_precautions: bool) -> output::Summary {
         let Findings { args, summary, .. } = *self;
         let subject = match (args.upgrade.sources_and_targets(), args.kafka_argument()) {
             (Some((from, to)), _) => format!("{from} to {to}"),

@@ -4,9 +4,9 @@ use campaign::Replay;
 use engine::describe::escape_unprintable;
 use engine::playback::Options;
 use files::scenarios::write_new;
+use output::Summary;
 use scenario::action::Declaration;
 use terminal::{Diagnosis, Exit};
-use viewer::summary::Summary;
 
 use super::arguments::ExploreArgs;
 use crate::command::run::report::{RunReport, unsaved};

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use campaign::{ChangedLine, Executed, Summary};
 use engine::describe::counted;
 use itertools::join;
+use output::Block;
 use serde_json::{Value, json};
-use viewer::summary::Block;
 
 use super::arguments::ExploreArgs;
 
@@ -39,8 +39,7 @@ pub(super) fn overview(args: &ExploreArgs, summary: &Summary) -> Option<Block> {
 /// A list below a heading. Its end needs `--verbose`.
 fn listed(heading: &str, entries: impl IntoIterator<Item: Into<String>>) -> Block {
     let mut entries = entries.into_iter().map(Block::text);
-    let section =
-        viewer::summary::Summary::section(heading).with_all(entries.by_ref().take(MAX_LISTED));
+    let section = output::Summary::section(heading).with_all(entries.by_ref().take(MAX_LISTED));
     section.with(Block::details("more changes", entries)).into()
 }
 

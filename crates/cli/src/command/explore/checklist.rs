@@ -5,9 +5,9 @@ use releases::with_commands;
 use std::cmp::Reverse;
 
 use engine::describe::counted;
+use output::{Block, Summary, Table};
 use releases::{KnownBug, Release, Severity, harm};
 use upgrade::{Hazard, Occasion, Precaution};
-use viewer::summary::{Block, Summary, Table};
 
 use super::stored_configs::StoredConfigRow;
 use super::upgrade_table::{HazardRow, UpgradeTable};

@@ -3,7 +3,7 @@
 use campaign::{Change, ComparedFailure, Summary};
 use engine::describe::counted;
 use itertools::{Itertools, join};
-use viewer::summary::{Block, Tone};
+use output::{Block, Tone};
 
 use super::arguments::ExploreArgs;
 use super::meaning::meaning;
@@ -174,8 +174,8 @@ fn entry(args: &ExploreArgs, summary: &Summary, failure: &ComparedFailure) -> Bl
         ", ",
     );
     facts.extend((!later.is_empty()).then(|| format!("followed by {later}")));
-    let mut section = viewer::summary::Summary::new(tone, label, signature)
-        .with(Block::text(sentence(&facts.join("; "))));
+    let mut section =
+        output::Summary::new(tone, label, signature).with(Block::text(sentence(&facts.join("; "))));
     if failure.needs_baseline_seeds {
         let text = "It seems more frequent, but too few seeds ran on the baseline. Repeat these seeds without --for.";
         section.push(Block::step("to decide", text));

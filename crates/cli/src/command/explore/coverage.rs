@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use campaign::coverage::MIN_SEEDS;
 use campaign::{CoveragePoint, Ledger, Summary};
+use output::{Block, Tone};
 use serde_json::{Value, json};
-use viewer::summary::{Block, Tone};
 
 const MIN_SEEDS_TO_REPORT_UNREACHED: u64 = 100;
 
@@ -62,7 +62,7 @@ pub(super) fn blocks(summary: &Summary, ledger: &Ledger) -> Vec<Block> {
         ("never reached", never),
     ]
     .map(|(label, points)| {
-        let section = viewer::summary::Summary::new(Tone::Strong, label, points.len().to_string());
+        let section = output::Summary::new(Tone::Strong, label, points.len().to_string());
         section
             .with_all(points.into_iter().map(|(point, _)| describe(point)))
             .into()

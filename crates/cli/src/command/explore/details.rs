@@ -6,7 +6,7 @@ use campaign::{Replay, SeedResult, Summary};
 use determinism::Time;
 use engine::describe::counted;
 use itertools::join;
-use viewer::summary::{Block, Table};
+use output::{Block, Table};
 
 use super::arguments::ExploreArgs;
 use super::upgrade_table::FaultCounts;
@@ -68,7 +68,7 @@ fn failed_seed(args: &ExploreArgs, result: &SeedResult) -> Block {
             ),
         )
     });
-    viewer::summary::Summary::section(format!("seed {}", result.seed))
+    output::Summary::section(format!("seed {}", result.seed))
         .with_all(violations)
         .with(Block::step("generated", &result.description))
         .with(Block::step("hash", format!("{:016x}", result.hash)))
@@ -84,9 +84,7 @@ pub(super) fn single_run(args: &ExploreArgs, replay: &Replay) -> Block {
         .map(|line| Block::text(line.trim()));
     if args.runs_upgrade_paths() {
         let heading = format!("Seed {}, hash {:016x}", replay.seed, replay.hash);
-        viewer::summary::Summary::section(heading)
-            .with_all(lines)
-            .into()
+        output::Summary::section(heading).with_all(lines).into()
     } else {
         Block::details("the commands of the run", lines)
     }

@@ -3,7 +3,7 @@
 use campaign::{DifferenceGroup, Summary};
 use determinism::Time;
 use engine::describe::counted;
-use viewer::summary::{Block, Tone};
+use output::{Block, Tone};
 
 use super::arguments::ExploreArgs;
 
@@ -59,7 +59,7 @@ fn entry(args: &ExploreArgs, group: &DifferenceGroup) -> Block {
     let seeds = counted(group.seeds.len() as u64, "seed");
     let headline = format!("{}, in {seeds}", group.kind);
     let text = format!("After {at} in seed {seed}: {}.", group.what);
-    let entry = viewer::summary::Summary::new(Tone::Warning, "differs", headline)
+    let entry = output::Summary::new(Tone::Warning, "differs", headline)
         .with(Block::step("seen", text))
         .with(Block::command("repeat", args.repeat_command(seed)));
     entry.into()

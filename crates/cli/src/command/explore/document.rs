@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::arguments::ExploreArgs;
 use crate::command::checks;
-use crate::output::{joined, release_names};
+use crate::printing::{joined, release_names};
 
 /// The result of a fault campaign, which has one simulation with random faults per seed.
 pub(super) fn of_faults(args: &ExploreArgs, summary: &Summary, stop_reason: StopReason) -> Value {

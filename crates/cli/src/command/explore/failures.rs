@@ -8,11 +8,11 @@ use engine::describe::{counted, shell};
 use files::format_version;
 use files::limits::MAX_CONFIG_BYTES;
 use files::new_folder::{NewFolder, WriteError};
+use output::Block;
 use search::{InputFiles, ShrunkScenario};
 use serde::Serialize;
 use serde_json::{Value, json};
 use terminal::Diagnosis;
-use viewer::summary::Block;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario;
@@ -22,7 +22,7 @@ use crate::command::run::html::REPORT_FILE;
 use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
 use crate::command::shrink::{Shrinker, run_shrunk_scenario};
-use crate::output::without_empty;
+use crate::printing::without_empty;
 use crate::problems::ProblemDescription;
 use crate::verdict::headline;
 

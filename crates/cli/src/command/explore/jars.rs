@@ -3,11 +3,11 @@
 use campaign::{Change, ProfileKind, Summary};
 use engine::describe::counted;
 use invariants::Skip;
+use output::{Block, Tone};
 use releases::Release;
 use search::explore::Profile;
 use serde_json::{Value, json};
 use terminal::Diagnosis;
-use viewer::summary::{Block, Tone};
 
 use super::arguments::ExploreArgs;
 use super::document::seed_counts;
@@ -16,7 +16,7 @@ use crate::accept::is_signature;
 use crate::builds::Builds;
 use crate::command::run::kafka_logs::printable;
 use crate::jars_args;
-use crate::output::joined;
+use crate::printing::joined;
 
 impl ExploreArgs {
     /// The releases in `--kafka`, `--from` and `--to` that run real jars.
@@ -117,9 +117,9 @@ pub(super) fn blocks(args: &ExploreArgs, summary: &Summary) -> Vec<Block> {
         let cause = comparison::describe_likely_causes(&fault.violation.likely_causes);
         let cause = cause.map_or_default(|cause| format!("; {cause}"));
         let headline = format!("Kafka logs {signature} in {seeds}, such as {seed}{cause}");
-        let warning = viewer::summary::Summary::new(Tone::Warning, "warning", headline).with(
-            Block::lines(printable(&fault.violation.stack_trace).lines()),
-        );
+        let warning = output::Summary::new(Tone::Warning, "warning", headline).with(Block::lines(
+            printable(&fault.violation.stack_trace).lines(),
+        ));
         // A fault that the baseline shares is already listed as such.
         if comparison::change_of(summary, signature) == Some(Change::Shared) {
             shared.push(warning);

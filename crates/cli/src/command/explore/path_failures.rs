@@ -5,9 +5,9 @@ use std::time::Instant;
 
 use campaign::{Campaign, PathGroup, Replay, Runner, Summary, ViolationRecord};
 use invariants::LoggedFault;
+use output::Block;
 use serde::Serialize;
 use terminal::Diagnosis;
-use viewer::summary::Block;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario::{NOT_REPRODUCED_NOTE, run_as_scenario, run_without_causes};

@@ -17,7 +17,7 @@ use crate::command::run;
 use crate::command::run::document::Trace;
 use crate::command::run::html::HtmlOptions;
 use crate::command::run::report::RunReport;
-use crate::output::{joined, print_if_error};
+use crate::printing::{joined, print_if_error};
 use crate::verdict::{CommandOutcome, exit_status};
 
 /// Writes the failures and the report, and prints the result. `earlier` has the verdicts and the failing seeds of earlier `--resume` runs.
@@ -103,7 +103,7 @@ pub(super) fn conclude(
 
 fn save_page(
     path: &Path,
-    answer: &viewer::summary::Summary,
+    answer: &output::Summary,
     runs: Result<Vec<RunReport>, Diagnosis>,
     console: &mut Console,
 ) -> Result<(), CommandError> {
@@ -130,7 +130,7 @@ struct Document<'a> {
 fn answer_and_trace(
     findings: &Findings<'_>,
     console: &mut Console,
-) -> Result<(viewer::summary::Summary, Option<RunReport>), CommandError> {
+) -> Result<(output::Summary, Option<RunReport>), CommandError> {
     let Findings {
         args,
         campaign,

@@ -2,9 +2,9 @@
 
 use campaign::{Control, Summary};
 use engine::describe::counted;
+use output::Block;
 use search::explore::NOT_AS_FORMATTED;
 use terminal::{Console, Diagnosis, Layout, Style};
-use viewer::summary::Block;
 
 use super::arguments::ExploreArgs;
 use crate::command::outcomes;

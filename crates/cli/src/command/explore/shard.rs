@@ -7,8 +7,8 @@ use campaign::shard::{MAX_SEEDS_PER_SHARD, Shard, ShardFile};
 use campaign::{Campaign, Runner, Summary};
 use engine::describe::{counted, shell};
 use engine::judge::{Batch, RunKind};
+use output::{Block, Tone};
 use terminal::{CommandError, Console, Diagnosis, Exit};
-use viewer::summary::{Block, Tone};
 
 use super::arguments::ExploreArgs;
 use super::render;
@@ -129,7 +129,7 @@ pub(super) fn run(
         range.count()
     );
     let mut answer = if args.baseline.is_some() && is_finished {
-        viewer::summary::Summary::new(
+        output::Summary::new(
             Tone::Strong,
             "finished",
             format!("{ran}, which `kraftsim merge` compares with the baseline"),

@@ -15,7 +15,7 @@ use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
 use crate::jars_args::PREFIX;
-use crate::output::strings;
+use crate::printing::strings;
 
 const BOOLEAN_OPTIONS: [&str; 3] = ["new-only", "unsupported", "brokers"];
 const VALUE_OPTIONS: [&str; 10] = [

@@ -7,10 +7,10 @@ use campaign::{Campaign, Runner, StopReason, Summary};
 use engine::describe::counted;
 use engine::judge::Batch;
 use itertools::iproduct;
+use output::{Block, Table};
 use search::explore::{QuorumKind, Situation};
 use serde_json::{Value, json};
 use terminal::{CommandError, Console, Exit};
-use viewer::summary::{Block, Table};
 
 use super::arguments::ExploreArgs;
 use super::document::seeds_by_invariant;
@@ -18,7 +18,7 @@ use super::release_set::ReleaseSet;
 use super::render;
 use super::verdict::{Entry, Failure, accepted_blocks, failure_blocks};
 use crate::command::outcomes::describe_unused;
-use crate::output::{release_names, strings};
+use crate::printing::{release_names, strings};
 use crate::verdict::{CommandOutcome, headline};
 
 const DEFAULT_VOTER_COUNTS: [u64; 2] = [3, 5];
@@ -147,7 +147,7 @@ impl Total {
     }
 }
 
-fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> viewer::summary::Summary {
+fn answer(args: &ExploreArgs, rows: &[Row], total: &Total) -> output::Summary {
     let (seeds, planned) = (
         counted(total.seed_count, "seed"),
         counted(total.planned_cells as u64, "cell"),

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use campaign::{Campaign, StopReason, Summary};
 use itertools::join;
+use output::Table;
 use serde_json::{Value, json};
 use terminal::Diagnosis;
-use viewer::summary::Table;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario::run_as_scenario;
@@ -14,10 +14,10 @@ use super::document::extent;
 use super::path_failures::FailedPath;
 use super::upgrade_table::{FaultCounts, UpgradeTable, hazards};
 use crate::command::run::report::RunReport;
-use crate::output::{joined, release_names};
+use crate::printing::{joined, release_names};
 
 /// How the unsupported steps have ended; empty if no path has completed one.
-pub(super) fn outcome_table(summary: &Summary) -> viewer::summary::Summary {
+pub(super) fn outcome_table(summary: &Summary) -> output::Summary {
     let rows = summary
         .classifications
         .iter()
@@ -29,7 +29,7 @@ pub(super) fn outcome_table(summary: &Summary) -> viewer::summary::Summary {
             ]
         });
     let table = Table::new(["the operator", "outcome", "paths"], rows);
-    viewer::summary::Summary::section("Unsupported steps").with(table)
+    output::Summary::section("Unsupported steps").with(table)
 }
 
 /// The seeds that the report shows after the failures: the first one of each known bug and each accepted cause.

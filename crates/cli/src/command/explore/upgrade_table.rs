@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use campaign::{Count, PathEvent, PathOutcome, Summary};
 use itertools::join;
+use output::{Block, Table, Tone};
 use serde::Serialize;
 use upgrade::{Hazard, Occasion, Outcome, Stage};
-use viewer::summary::{Block, Table, Tone};
 
 use super::arguments::ExploreArgs;
 use super::stored_configs::StoredConfigRow;

@@ -7,8 +7,8 @@ use determinism::Time;
 use engine::describe::counted;
 use invariants::LoggedFault;
 use itertools::join;
+use output::{Block, Cell, Table, Tone};
 use releases::{Severity, harm};
-use viewer::summary::{Block, Cell, Table, Tone};
 
 use super::arguments::ExploreArgs;
 use super::comparison;
@@ -189,10 +189,9 @@ fn list(mut entries: Vec<Entry>, in_full: usize, noun: &str) -> Vec<Block> {
     let cells = |row: &Entry| [row.cell(), row.severity.name().into(), (&row.text).into()];
     let names = join(others.iter().map(|entry| &entry.name), "; ");
     let more = if in_full > 0 { "more " } else { "" };
-    let table =
-        viewer::summary::Summary::section(counted(rest.len() as u64, &format!("{more}{noun}")))
-            .with(Table::of_rows(rows.iter().map(cells)))
-            .with_all((!others.is_empty()).then(|| Block::text(format!("Also: {names}"))));
+    let table = output::Summary::section(counted(rest.len() as u64, &format!("{more}{noun}")))
+        .with(Table::of_rows(rows.iter().map(cells)))
+        .with_all((!others.is_empty()).then(|| Block::text(format!("Also: {names}"))));
     let rest = rest.into_iter().map(|entry| entry.section);
     let details = Block::details(format!("each {noun} in full"), rest);
     let first = entries.into_iter().map(|entry| entry.section.into());
@@ -204,7 +203,7 @@ pub(super) struct Entry {
     name: String,
     severity: Severity,
     pub(super) text: String,
-    pub(super) section: viewer::summary::Summary,
+    pub(super) section: output::Summary,
 }
 
 impl Entry {
@@ -216,7 +215,7 @@ impl Entry {
         let text = harm.map_or_else(|| sentence(meaning(id)), |harm| harm.sentence.to_owned());
         let label = format!("{status}, {severity} severity");
         let headline = format!("{name}, in {}", counted(seeds, "seed"));
-        let section = viewer::summary::Summary::new(Tone::Warning, label, headline)
+        let section = output::Summary::new(Tone::Warning, label, headline)
             .with(Block::text(&text))
             .with_all(known_bug_steps(name).skip(1).filter(|_| harm.is_some()))
             .with(Block::command("repeat", command))

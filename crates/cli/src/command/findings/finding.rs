@@ -5,9 +5,9 @@ use std::cmp::Reverse;
 use engine::judge::Judgement;
 use files::scenarios::ScenarioText;
 use itertools::join;
+use output::{Block, Summary, Tone};
 use releases::Severity;
 use search::{Failure, ScenarioInputs};
-use viewer::summary::{Block, Summary, Tone};
 
 use crate::problems::{ProblemDescription, impact, sentence};
 

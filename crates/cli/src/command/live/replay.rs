@@ -13,9 +13,9 @@ use files::new_folder::Access;
 use live::recording::{MODEL_REVISION, Reader, RecordedStep, RecordingError, Start};
 use live::server::{Input, Server};
 use node::{NodeStart, Termination};
+use output::{Block, Summary, Tone};
 use scenario::Scenario;
 use terminal::{CommandError, Console, Detail, Diagnosis, Exit};
-use viewer::summary::{Block, Summary, Tone};
 use viewer::{Recording, Report};
 
 use super::args::LiveArgs;

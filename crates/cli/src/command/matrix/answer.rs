@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use engine::describe::counted;
 use engine::judge::Batch;
 use itertools::join;
+use output::{Block, Summary};
 use rehearse::PhaseVerdict;
 use scenario::action::QuorumKind;
-use viewer::summary::{Block, Summary};
 
 use super::cell::MatrixCell;
 use super::disks::{DirectoryState, Disk};

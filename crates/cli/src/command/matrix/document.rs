@@ -9,7 +9,7 @@ use super::disks::Disk;
 use super::grid::Matrix;
 use crate::builds::JarsCaveats;
 use crate::command::checks;
-use crate::output::joined;
+use crate::printing::joined;
 
 pub(super) fn document(matrix: &Matrix, jars: Option<&JarsCaveats>) -> Value {
     let cells = matrix.cells.iter().map(cell_document);

@@ -16,7 +16,7 @@ use super::grid::{Matrix, releases_supporting};
 use super::table::written_records;
 use crate::command::run::html::HtmlOptions;
 use crate::command::run::report::RunReport;
-use crate::output::strings;
+use crate::printing::strings;
 
 const GRID_NOTE: &str = "A row is a disk, a column the release that starts with it. A cell says where the first bootstrap records \
                     come from, and their metadata.version. Where a cell says “exits”, the process does not stay alive. Each cell opens its run.";

@@ -4,10 +4,10 @@ use engine::describe::counted;
 use engine::judge::RunResult;
 use invariants::SourceKind;
 use itertools::join;
+use output::{Block, Cell, Summary, Table, Tone};
 use rehearse::PhaseVerdict;
 use releases::Release;
 use scenario::action::QuorumKind;
-use viewer::summary::{Block, Cell, Summary, Table, Tone};
 
 use super::cell::{CellOutcome, MatrixCell, WriteMode};
 use super::disks::{DirectoryState, Disk};

@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 
 use engine::describe::counted;
 use files::scenarios::{self, ScenarioText};
+use output::{Block, Summary, Tone, whole};
 use terminal::{CommandError, Console, Detail, Diagnosis};
-use viewer::summary::{Block, Summary, Tone, whole};
 
 use crate::command::rehearse::path_file::{PathFile, read_text};
-use crate::output::overwrite;
+use crate::printing::overwrite;
 
 fn has_extension(name: &str) -> bool {
     let extension = Path::new(name).extension();

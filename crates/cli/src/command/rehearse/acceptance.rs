@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use engine::judge::RunResult;
 use itertools::join;
+use output::{Block, Summary, Tone};
 use rehearse::diagnose::Assumption;
 use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::verdict::{Conclusion, ProblemKind as Kind, Status, Verdict};
-use viewer::summary::{Block, Summary, Tone};
 
 use super::cluster;
 use super::issues::TO_DO;

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use engine::judge::{Batch, RunResult};
 use itertools::join;
+use output::{Block, Summary};
 use rehearse::Runs;
 use rehearse::diagnose::Cause;
 use rehearse::input::rehearsal::LoadedCluster;
 use rehearse::verdict::{Conclusion, ProblemKind as Kind, Status, Verdict};
 use releases::Release;
 use scenario::moment;
-use viewer::summary::{Block, Summary};
 
 use super::issues::{self, Issue, in_step, is_symptom};
 use super::{acceptance, cluster, phases};

@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 use engine::describe::nodes;
 use itertools::Itertools as _;
 use itertools::join;
+use output::{Block, Summary};
 use records::NodeId;
 use rehearse::ClientSettings;
 use rehearse::input::rehearsal::{ClusterFiles, LoadedCluster};
 use rehearse::planning::PathLine;
 use serde_json::{Value, json};
 use terminal::{CommandError, Console, Diagnosis};
-use viewer::summary::{Block, Summary};
 
 use super::args::CopiesArgs;
-use crate::output::node_numbers;
+use crate::printing::node_numbers;
 
 const NOT_RUNNING: (&str, &str) = ("not running", "not_running");
 

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::cluster::when_copied;
 use super::phases;
 use super::prepared::{Judged, Prepared};
-use crate::output::{joined, strings};
+use crate::printing::{joined, strings};
 
 /// An object with node ids as keys, in the order of the entries.
 fn by_node(entries: impl Iterator<Item = (NodeId, Value)>) -> Value {

@@ -9,6 +9,7 @@ use files::json::Secrets;
 use files::loader::Loader;
 use files::new_folder::{Access, NewFolder, WriteError, check_different, check_new_folder};
 use files::scenarios::ScenarioText;
+use output::{Block, Summary};
 use records::NodeId;
 use rehearse::Runs;
 use rehearse::input::given::{DataLocation, InputNode};
@@ -16,7 +17,6 @@ use rehearse::{Plan, PlannedNode, Rehearsal};
 use scenario::action::DiskAction;
 use scenario::{Command, Scenario, Spanned, moment};
 use terminal::{CommandError, Console, Diagnosis};
-use viewer::summary::{Block, Summary};
 
 use super::phases;
 use super::prepared::Prepared;

@@ -7,11 +7,11 @@ use std::collections::BTreeSet;
 
 use engine::describe::nodes;
 use invariants::known_failures::KnownFailure;
+use output::{Block, Summary, Tone};
 use rehearse::diagnose::{Cause, Finding};
 use rehearse::verdict::{Problem, ProblemKind as Kind, Status, Unavailable, Verdict};
 use rehearse::{DamageKind, entity_list};
 use releases::{Severity, harm};
-use viewer::summary::{Block, Summary, Tone};
 
 use crate::problems::{impact, known_bug_steps};
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use engine::describe::nodes;
 use engine::observer::ResponseCode;
 use itertools::{Itertools as _, join};
+use output::{Block, Cell, Summary, Table, Tone};
 use records::NodeId;
 use rehearse::diagnose::deduplicate;
 use rehearse::verdict::{
@@ -15,7 +16,6 @@ use rehearse::{
     Runs, describe_releases, level_name,
 };
 use terminal::Exit;
-use viewer::summary::{Block, Cell, Summary, Table, Tone};
 
 use super::issues::{COUNTS_NOTE, tone};
 use crate::verdict::junit::Case;

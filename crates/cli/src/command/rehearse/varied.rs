@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
 use itertools::join;
+use output::Block;
 use rehearse::verdict::{Problem, ProblemKind, Status, Verdict};
 use terminal::{CommandError, Console, Diagnosis, Exit};
-use viewer::summary::Block;
 
 use super::path_file::{self, PathFile};
 use super::prepared::{Judged, Prepared};

@@ -3,11 +3,11 @@
 use engine::describe;
 use engine::observer::LogBatches;
 use invariants::SourceKind;
+use output::{Block, Summary, Tone, whole};
 use records::NodeId;
 use rehearse::input::given::node_files::{NodeFile, files, indexed_log, shown_batches};
 use rehearse::input::given::subject::InputNode;
 use rehearse::{ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, Rehearsal, ToolOutput};
-use viewer::summary::{Block, Summary, Tone, whole};
 
 pub(super) fn sections(sources: &[InputNode], run: &Rehearsal) -> Vec<Summary> {
     let mut sections = Vec::new();

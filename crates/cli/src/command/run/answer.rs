@@ -4,8 +4,8 @@ use campaign::ResultCounts;
 use engine::describe::{counted, nodes};
 use engine::judge::{Batch, Checks, KnownBugsHit, RunResult, stop_warnings};
 use itertools::{Itertools as _, join};
+use output::{Block, Cell, Summary, Table, Tone, whole};
 use terminal::Exit;
-use viewer::summary::{Block, Cell, Summary, Table, Tone, whole};
 
 use super::findings::{self, Finding, bootstrap_loss, has_only_overruled_levels};
 use super::kip_states::KipStates;
@@ -15,7 +15,7 @@ use super::notes::{real_node_notes, seed_outcomes, warnings};
 use super::release_notes;
 use super::report::{Change, RunReport, all_runs, hash};
 use crate::command::{checks, outcomes};
-use crate::output::nonzero;
+use crate::printing::nonzero;
 use crate::problems::{ClusterState, acceptance_steps, impact, known_bug_steps, sentence};
 use crate::verdict::junit::Case;
 use crate::verdict::{exit_status, headline, qualify};

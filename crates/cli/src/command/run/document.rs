@@ -15,7 +15,7 @@ use super::likeness::Likeness;
 use super::report::{Change, RunReport, SeedFailure};
 use crate::builds::JarsCaveats;
 use crate::command::{checks, outcomes};
-use crate::output::{joined, line_at};
+use crate::printing::{joined, line_at};
 use crate::verdict::{BatchDocument, exit_status};
 
 /// The version of the document, which `replay` reads as a recording.

@@ -9,16 +9,16 @@ use engine::observer::{BootstrapItem, BootstrapOutcome, Difference, EventData, J
 use engine::playback::Mismatch;
 use invariants::Violation;
 use itertools::Itertools as _;
+use output::{Block, Summary, Tone, whole};
 use records::feature::METADATA_VERSION;
 use releases::{Severity, harm};
 use scenario::condition::{Clause, Entity, Fact, Polarity};
 use scenario::{Command, Span, old};
 use search::ScenarioInputs;
 use similar::{Algorithm, ChangeTag, capture_diff_slices, group_diff_ops};
-use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::report::{RunReport, all_runs};
-use crate::output::line_at;
+use crate::printing::line_at;
 use crate::problems::{FailedLine, ProblemDescription, known_bug_steps, sentence};
 
 /// The number of unchanged lines on each side of a difference.

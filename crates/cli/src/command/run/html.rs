@@ -5,8 +5,8 @@ use std::path::Path;
 
 use files::json::Secrets;
 use files::new_folder::Access;
+use output::Summary;
 use terminal::Diagnosis;
-use viewer::summary::Summary;
 use viewer::{Embedding, Grid, Recording, Report};
 
 use super::report::{RunReport, all_runs};

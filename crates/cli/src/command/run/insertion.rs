@@ -5,7 +5,7 @@ use files::scenarios::ScenarioText;
 use scenario::{Problem, Scenario, Statement};
 use terminal::Diagnosis;
 
-use crate::output::line_at;
+use crate::printing::line_at;
 
 /// For each line of a changed scenario, its number in the file; `None` if it is inserted. Empty if the text is that of the file.
 #[derive(Clone, Default)]

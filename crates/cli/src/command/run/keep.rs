@@ -170,7 +170,7 @@ fn folder_names(directories: &[String]) -> BTreeMap<String, String> {
 #[cfg(test)]
 mod tests {
     use super::folder_names;
-    use crate::output::strings;
+    use crate::printing::strings;
 
     #[test]
     fn directory_names_are_unique_and_stay_inside_the_folder() {

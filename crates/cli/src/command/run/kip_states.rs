@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use engine::observer::JournalEvent;
 use invariants::SourceKind;
 use itertools::join;
+use output::{Block, Cell, Summary, Table, Tone};
 use releases::Release;
 use scenario::Command;
 use scenario::action::Declaration;
-use viewer::summary::{Block, Cell, Summary, Table, Tone};
 
 use super::report::RunReport;
 

@@ -2,7 +2,7 @@
 
 use engine::playback::ScenarioOutcome;
 use invariants::outputs::{Difference, Outputs};
-use viewer::summary::{Block, Summary, Tone};
+use output::{Block, Summary, Tone};
 
 /// How the tool's files, the committed records and the responses compare with the baseline's.
 #[derive(Clone, Debug)]

@@ -1,9 +1,9 @@
 //! Summarizes the simulated times of `run --seeds`, as text, as JSON, and for the HTML report.
 
 use engine::describe::counted;
+use output::{Block, Table};
 use scenario::action::EnvironmentKind;
 use serde_json::{Value, json};
-use viewer::summary::{Block, Table};
 use viewer::{Bin, DistributionRow, DistributionTable};
 
 use super::distribution::Distribution;

@@ -2,8 +2,8 @@
 
 use engine::describe::{counted, nodes};
 use engine::judge::stop_warnings;
+use output::{Block, Summary, Tone, whole};
 use scenario::Problem;
-use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::findings::bootstrap_loss;
 use super::insertion::FileLines;

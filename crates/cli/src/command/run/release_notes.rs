@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use engine::judge::{RunResult, Status};
 use itertools::join;
+use output::{Block, whole};
 use releases::Release;
 use scenario::Command;
 use scenario::action::{Action, Declaration, DiskAction, ProcessAction};
 use scenario::verbs::time::Timing;
 use search::ScenarioInputs;
-use viewer::summary::{Block, whole};
 
 use super::report::RunReport;
 use crate::problems::known_bug_steps;

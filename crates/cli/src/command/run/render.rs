@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use engine::describe::escape_unprintable;
 use files::scenarios::ScenarioText;
+use output::Summary;
 use scenario::Problem;
 use terminal::console::Tone;
 use terminal::{CommandError, Console, Exit};
-use viewer::summary::Summary;
 
 use super::answer::Answer;
 use super::insertion::FileLines;
@@ -61,7 +61,7 @@ pub(crate) fn print_warnings(
     source: &ScenarioText,
     warnings: &[Problem],
 ) -> std::io::Result<()> {
-    let (name, text) = (viewer::summary::whole(&source.name), source.masked_text());
+    let (name, text) = (output::whole(&source.name), source.masked_text());
     warnings.iter().try_for_each(|warning| {
         console.notify(&warning_text(
             &name,

@@ -6,7 +6,7 @@ use determinism::Time;
 use engine::Measurements;
 
 use super::distribution::Distribution;
-use crate::output::line_at;
+use crate::printing::line_at;
 
 /// The measurements of all seeds. They do not depend on the order in which the seeds are added.
 #[derive(Debug, Default)]

@@ -17,7 +17,7 @@ use super::execution::{find_causes, loader, rerun, run_once, without_tracing};
 use super::report::{RunReport, SeedFailure, SeedRuns, with_text};
 use super::timed_faults;
 use crate::command::outcomes;
-use crate::output::line_at;
+use crate::printing::line_at;
 
 const MAX_SEEDS: u64 = 1_000_000;
 

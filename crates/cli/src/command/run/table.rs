@@ -11,10 +11,10 @@ use engine::describe::counted;
 use engine::judge::{Batch, Conclusion, Doubt, FailureKey, RunKind, RunResult};
 use files::json::Secrets;
 use itertools::Itertools as _;
+use output::{Block, Summary, whole};
 use scenario::axis::values_outside;
 use serde_json::{Value, json};
 use terminal::{CommandError, Console, Exit};
-use viewer::summary::{Block, Summary, whole};
 
 pub(crate) use self::cell::{Cell, Wait};
 use self::rows::Row;
@@ -23,7 +23,7 @@ use crate::command::observe::{self, Group};
 use crate::command::run::html::HtmlOptions;
 use crate::command::run::measurements::seconds;
 use crate::command::run::report::RunReport;
-use crate::output::{nonzero, print_if_error};
+use crate::printing::{nonzero, print_if_error};
 use crate::problems::acceptance_steps;
 use crate::vary::VaryArgs;
 use crate::verdict::junit::Case;
@@ -188,7 +188,7 @@ impl Table<'_> {
         let rows = rows.iter().map(|row| {
             let (first, ranges) = (row.members[0], axes.iter().zip(&row.ranges));
             let verdict = self.cells[first].verdict();
-            let mut result = viewer::summary::Cell::new(verdict.tone, whole(verdict.label));
+            let mut result = output::Cell::new(verdict.tone, whole(verdict.label));
             result.run = run(first);
             let time = |wait: &&Wait| {
                 let times = row
@@ -209,7 +209,7 @@ impl Table<'_> {
             values
                 .chain([result])
                 .chain(others.map(Into::into))
-                .collect::<Vec<viewer::summary::Cell>>()
+                .collect::<Vec<output::Cell>>()
         });
         let is_timed = |cell: &Cell| waits.iter().any(|wait| cell.time(wait.line).is_some());
         let is_after_failure = self
@@ -222,7 +222,7 @@ impl Table<'_> {
                 wait.line, wait.command
             ))
         });
-        std::iter::once(viewer::summary::Table::new(headings, rows).into())
+        std::iter::once(output::Table::new(headings, rows).into())
             .chain(legend)
             .chain(
                 is_after_failure

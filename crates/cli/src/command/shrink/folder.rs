@@ -6,14 +6,14 @@ use std::time::Instant;
 use campaign::jobs::Jobs;
 use engine::describe::counted;
 use files::scenarios;
+use output::{Block, Summary, Table, Tone};
 use serde::Serialize;
 use terminal::{CommandError, Console, Exit, catch_interrupt};
-use viewer::summary::{Block, Summary, Table, Tone};
 
 use super::result::shrink;
 use crate::command::rerun_args::RerunArgs;
-use crate::output::reject;
 use crate::output_args::OutputArgs;
+use crate::printing::reject;
 use crate::problems::impact;
 
 #[derive(Serialize)]

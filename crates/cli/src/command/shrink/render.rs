@@ -2,8 +2,8 @@
 
 use engine::describe::counted;
 use engine::judge::{JudgedViolation, Judgement, RunResult};
+use output::{Block, Summary, Tone, whole};
 use serde_json::{Value, json};
-use viewer::summary::{Block, Summary, Tone, whole};
 
 use super::result::ShrinkResult;
 use crate::accept::known_bugs_document;

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use engine::describe::counted;
 use engine::judge::RunResult;
+use output::{Block, Summary, Table};
 use serde_json::{Value, json};
-use viewer::summary::{Block, Summary, Table};
 
 use super::results::{Group, Results};
 use crate::builds::JarsCaveats;
 use crate::command::checks;
 use crate::command::findings::{Answer, lost_responses};
-use crate::output::{joined, strings, without_empty};
+use crate::printing::{joined, strings, without_empty};
 use crate::verdict::BatchDocument;
 
 pub(super) fn summary(results: &Results<'_>) -> Summary {

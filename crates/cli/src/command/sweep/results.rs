@@ -8,15 +8,15 @@ use engine::describe::shell;
 use engine::judge::{Batch, Doubt, FailureKey, RunKind, RunResult};
 use files::scenarios::ScenarioText;
 use itertools::Itertools;
+use output::Block;
 use scenario::{Problem, Scenario, Span};
 use search::{ScenarioInputs, Sweep, SweepOutcome, SweepPoint, SweepTrial};
 use terminal::progress_bar;
-use viewer::summary::Block;
 
 use super::args::SweepArgs;
 use crate::command::findings::{Finding, Findings, Trigger};
 use crate::command::outcomes::{self, Tally};
-use crate::output::{insertion_line, line_at};
+use crate::printing::{insertion_line, line_at};
 use crate::problems::FailedLine;
 use crate::vary::Variant;
 

@@ -3,14 +3,14 @@
 use engine::describe::{counted, shell};
 use engine::judge::{Batch, Conclusion};
 use itertools::join;
+use output::{Block, Cell, Summary, Table, Tone};
 use releases::Release;
 use serde_json::{Value, json};
-use viewer::summary::{Block, Cell, Summary, Table, Tone};
 
 use super::cases::{Part, Search};
 use super::row::{Row, SEEDS};
 use crate::command::outcomes::describe_unused;
-use crate::output::joined;
+use crate::printing::joined;
 use crate::problems::acceptance_steps;
 use crate::verdict::{BatchDocument, headline};
 

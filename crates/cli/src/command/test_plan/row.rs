@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use campaign::jobs::Jobs;
 use engine::judge::{AcceptedBugs, Batch, Doubt, FailureKey, RunKind, RunResult};
 use engine::playback::{self, Options, ScenarioOutcome};
+use output::{Block, Summary, Tone};
 use scenario::Scenario;
 use search::{InputFiles, ScenarioInputs, Sweep, SweepPoint, file_loader};
 use terminal::catch_interrupt;
-use viewer::summary::{Block, Summary, Tone};
 
 use super::cases::{Case, Part, Search};
 use crate::problems::{ProblemDescription, sentence};

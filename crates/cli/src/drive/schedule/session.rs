@@ -7,7 +7,7 @@ use super::lines::ScheduleLine;
 use super::{commands, setup};
 use crate::drive::exception::Exception;
 use crate::drive::state_machine::Drive;
-use crate::output::{joined, without_empty};
+use crate::printing::{joined, without_empty};
 
 /// Executes a schedule, a sequence of JSON commands, and returns a JSON response for each command.
 #[derive(Clone, Debug)]

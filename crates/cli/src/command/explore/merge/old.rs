@@ -14,7 +14,7 @@ use terminal::{CommandError, Console, Exit};
 use self::stored::split_into_campaigns;
 use super::args::MergeArgs;
 use crate::command::run::html::HtmlOptions;
-use crate::output::print_if_error;
+use crate::printing::print_if_error;
 use crate::verdict::CommandOutcome;
 
 pub(super) fn report(

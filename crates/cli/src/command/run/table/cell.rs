@@ -2,13 +2,13 @@
 
 use crate::command::observe::Group;
 use crate::command::run::report::RunReport;
-use crate::output::{joined, without_empty};
+use crate::printing::{joined, without_empty};
 use crate::verdict::{BatchDocument, headline};
 use engine::judge::{Batch, Conclusion};
+use output::{Summary, Tone};
 use scenario::axis::Combination;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
-use viewer::summary::{Summary, Tone};
 
 /// How long a line has waited.
 #[derive(serde::Serialize)]

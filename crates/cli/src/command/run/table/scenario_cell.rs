@@ -5,10 +5,10 @@ use engine::judge::{Batch, FailureKey, RunKind, RunResult};
 use engine::playback::{Options, SetUpRefusal, set_up_refusal};
 use files::loader::Loader;
 use files::problems::LocatedProblem;
-use viewer::summary::{Block, Summary, Tone};
+use output::{Block, Summary, Tone};
 
 use super::cell::Cell;
-use crate::output::line_at;
+use crate::printing::line_at;
 use crate::problems::{impact, sentence};
 use crate::vary::Variant;
 

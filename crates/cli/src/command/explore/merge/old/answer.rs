@@ -4,7 +4,7 @@ use campaign::{Count, Counts, DistinctFailure, PathEvent};
 use determinism::Time;
 use engine::describe::{counted, escape_unprintable};
 use itertools::join;
-use viewer::summary::{Block, Summary, Table};
+use output::{Block, Summary, Table};
 
 use super::stored::Stored;
 use crate::command::checks::skip_blocks;

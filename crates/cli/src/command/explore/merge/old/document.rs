@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::stored::Stored;
 use crate::command::explore::meaning::NO_INVARIANT;
 use crate::command::explore::{coverage, document};
-use crate::output::joined;
+use crate::printing::joined;
 use crate::verdict::BatchDocument;
 
 /// `others` are the campaigns of the files that do not belong to this one.

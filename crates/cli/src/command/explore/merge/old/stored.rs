@@ -15,7 +15,7 @@ use terminal::Diagnosis;
 
 use crate::command::explore::failures::create_folder;
 use crate::command::explore::jars::seeds_with_real_nodes;
-use crate::output::strings;
+use crate::printing::strings;
 
 const SCENARIO_NAME: &str = "original.scenario";
 

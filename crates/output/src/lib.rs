@@ -1,10 +1,10 @@
-//! The answer of a command, as a headline and a few kinds of [`Block`]. `terminal` renders it as text, and this crate as HTML.
+//! The answer of a command, as a headline and a few kinds of [`Block`]. `terminal` renders it as text, and `viewer` as HTML.
 //!
 //! The answer comes first, in Kafka's terms. The problems follow, the most severe first, and each says what happened, how bad that
 //! is, and what to do. All text is plain: the renderers wrap and escape it. It must hold no secrets.
 //!
 //! ```
-//! use viewer::summary::{Block, Summary, Tone};
+//! use output::{Block, Summary, Tone};
 //!
 //! let problem = Summary::new(Tone::Bad, "loss", "the SCRAM user alice is missing")
 //!     .with(Block::step("workaround", "Format with the release that will start the node."));
@@ -13,9 +13,11 @@
 //! ```
 
 mod block;
+mod mapped_slice;
 mod table;
 
 pub use block::{Block, Snippet};
+pub use mapped_slice::MappedSlice;
 pub use table::{Cell, Table};
 
 /// The meaning of a piece of text. The renderer decides how it looks.

@@ -2,11 +2,10 @@
 
 use std::ops::Range;
 
-use crate::summary::{Summary, Table, Tone};
+use crate::{Summary, Table, Tone};
 
 /// One part of a [`Summary`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Block {
     /// A paragraph.
     Text(Option<Tone>, String),

@@ -1,6 +1,6 @@
 //! A table of short texts.
 
-use crate::summary::Tone;
+use crate::Tone;
 
 /// Rows below a row of headings. A table without rows is left out of a summary.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
