@@ -6,11 +6,11 @@ pub mod rehearse {
         ActivationOutcome, Audit, Availability, BrokerOutcome, CommandStep, CrashPoint, DamageKind,
         Edit, Entity, FileDamage, Inventory, Loss, LossCause, MessageLoss, MessageState, Messages,
         NodeChanges, NodeOutcome, OldBroker, PartitionList, PhaseEnd, PhaseFault, PhaseOutcome,
-        PhaseVerdict, Plan, PlannedNode, QuorumFacts, Rehearsal, RollOrder, Rollback,
-        RollbackCheck, RunGroup, RunKey, RunResults, SegmentOffsets, Segments, Skew, StartEvent,
-        StartOrder, Step, ToolOutput, UnknownReason, UnknownReplica, UnreadFolder, catch_up,
-        crash_points, describe_releases, diagnose, entity_list, first_leader, level_name, recovery,
-        rehearse, rehearse_against, verdict,
+        PhaseVerdict, Plan, PlannedNode, QuorumFacts, Rehearsal, Rollback, RollbackCheck, RunGroup,
+        RunKey, RunResults, SegmentOffsets, Segments, Skew, StartEvent, StartOrder, Step,
+        ToolOutput, UnknownReason, UnknownReplica, UnreadFolder, catch_up, crash_points,
+        describe_releases, diagnose, entity_list, first_leader, level_name, recovery, rehearse,
+        rehearse_against, verdict,
     };
     pub use rehearse::input::{EntryFilter, LoadedNode, ScannedDirectory, load};
 }

@@ -1,7 +1,7 @@
 //! Executes the scenario commands of a [`CommandStep`].
 
 use determinism::Time;
-use engine::operator;
+use engine::operator::RollOrder;
 use records::NodeId;
 use scenario::action::{
     ClientAction, DiskAction, Format, NetworkAction, Nodes, ProcessAction, ReformatPolicy,
@@ -15,7 +15,7 @@ use scenario::{Action, Command, ExpectedOutcome, Problem};
 use crate::command_step::halted_by;
 use crate::expectations::FailedLine;
 use crate::facts::{has_pause, quorum_needs};
-use crate::plan::{CommandStep, NodeChanges, RollOrder};
+use crate::plan::{CommandStep, NodeChanges};
 use crate::plan_runner::PlanRunner;
 use crate::stored::has_files;
 
@@ -134,11 +134,9 @@ impl PlanRunner<'_> {
         let mut ids = self.run().select_all(&roll.nodes);
         ensure(!ids.is_empty(), || format!("no node is `{}`", roll.nodes))?;
         if roll.is_leader_last {
-            let leader = self.run().leader();
-            operator::RollOrder::ControllersFirst
-                .sort(&mut ids, leader, |id| self.is_controller(id));
+            RollOrder::LeaderLast.sort(&mut ids, self.run());
         }
-        self.roll(changes, &RollOrder::Given(ids));
+        self.roll(changes, Some(ids));
         Ok(())
     }
 

@@ -10,7 +10,7 @@ use releases::Release;
 use crate::facts::{
     QuorumFacts, is_registered_controller, level_name, names_kraft_version, requested_levels,
 };
-use crate::plan::{NodeChanges, RollOrder, Step};
+use crate::plan::{NodeChanges, Step};
 use crate::plan_runner::PlanRunner;
 
 /// How the cluster differs from what a step requested.
@@ -81,10 +81,10 @@ impl PlanRunner<'_> {
         let active = self.run().active_process()?;
         let (image, voters) = (active.image(), active.voters());
         match step {
-            Step::Roll(changes, RollOrder::Given(order)) => {
+            Step::Roll(changes, Some(order)) => {
                 self.missing_node_changes(changes, Some(order), phase)
             }
-            Step::Roll(changes, RollOrder::LeaderLast) | Step::Restart(changes, _) => {
+            Step::Roll(changes, None) | Step::Restart(changes, _) => {
                 self.missing_node_changes(changes, None, phase)
             }
             Step::RollBrokers(release) => self.missing_broker_release(*release, later),
@@ -159,7 +159,7 @@ impl PlanRunner<'_> {
             .iter()
             .rev()
             .find_map(|step| match step {
-                Step::Roll(_, RollOrder::Given(order)) if !order.contains(&node) => None,
+                Step::Roll(_, Some(order)) if !order.contains(&node) => None,
                 Step::Start(id, release) if *id == node => Some(*release),
                 _ => step.node_changes()?.releases.get(&node).copied(),
             });

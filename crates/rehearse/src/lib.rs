@@ -64,8 +64,8 @@ pub use outcome::{
     ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal, Rollback,
 };
 pub use plan::{
-    CommandStep, CrashPoint, Edit, NodeChanges, PhaseFault, Plan, PlannedNode, RollOrder,
-    RollbackCheck, StartEvent, StartOrder, Step,
+    CommandStep, CrashPoint, Edit, NodeChanges, PhaseFault, Plan, PlannedNode, RollbackCheck,
+    StartEvent, StartOrder, Step,
 };
 pub use raft_log::SegmentOffsets;
 pub use run::{first_leader, rehearse, rehearse_against, rehearse_in};

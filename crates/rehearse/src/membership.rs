@@ -13,7 +13,7 @@ use world::STOP_TIMEOUT;
 
 use crate::broker_outcome::OldBroker;
 use crate::facts::{is_supported, max_level, underlying_feature};
-use crate::plan::{NodeChanges, RollOrder, Step};
+use crate::plan::{NodeChanges, Step};
 use crate::plan_runner::PlanRunner;
 use crate::stored::has_files;
 
@@ -106,7 +106,7 @@ impl PlanRunner<'_> {
         }
         let mut changes = NodeChanges::for_release(ids, release);
         changes.configs = own.map_or_default(|own| own.configs.clone());
-        self.roll(&changes, &RollOrder::Given(ids.to_vec()));
+        self.roll(&changes, Some(ids.to_vec()));
     }
 
     pub(super) fn start_registered_brokers(&mut self, ids: Vec<NodeId>) {

@@ -76,7 +76,10 @@ pub enum Step {
     Restart(NodeChanges, StartOrder),
     /// A rolling restart: stops and starts each node in turn, and waits for the cluster to become quiet in between. It ends early
     /// if a restarted node does not recover, for example because no controller is active.
-    Roll(NodeChanges, RollOrder),
+    ///
+    /// It restarts exactly the listed nodes, in their order. Without a list, it takes the controllers and the brokers that the
+    /// [`NodeChanges`] name, in order of id, and the leader last.
+    Roll(NodeChanges, Option<Vec<NodeId>>),
     /// A rolling restart, in order of id, of the broker-only nodes and of the brokers that are known only from the metadata.
     RollBrokers(Release),
     /// Creates a topic with this number of partitions and the default replication factor.
@@ -184,16 +187,6 @@ pub enum StartOrder {
 pub enum StartEvent {
     Start(NodeId),
     Wait(Time),
-}
-
-/// The order of a rolling restart.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub enum RollOrder {
-    /// The controllers, and the brokers that the [`NodeChanges`] lists, in order of id. The leader at the start of the roll comes last.
-    #[default]
-    LeaderLast,
-    /// An explicit order. Nodes that are not listed are not restarted.
-    Given(Vec<NodeId>),
 }
 
 impl Step {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use config::ProcessRole;
 use determinism::Time;
 use engine::observer::log_reader;
-use engine::operator::{self, VoterChange};
+use engine::operator::VoterChange;
 use engine::run::{ClusterSpec, Run};
 use node::{NodeConfig, NodeView};
 use records::NodeId;
@@ -20,8 +20,8 @@ use super::facts::{has_pause, quorum_needs};
 use super::loss::LogsByNode;
 use super::messages::Replication;
 use super::plan::{
-    CrashPoint, NodeChanges, PhaseFault, Plan, PlannedNode, RollOrder, StartEvent, StartOrder,
-    Step, update_request,
+    CrashPoint, NodeChanges, PhaseFault, Plan, PlannedNode, StartEvent, StartOrder, Step,
+    update_request,
 };
 use super::preamble;
 use super::quiet::Instability;
@@ -252,7 +252,7 @@ impl<'a> PlanRunner<'a> {
                 }
                 self.start_in_order(&all, order);
             }
-            Step::Roll(changes, order) => self.roll(changes, order),
+            Step::Roll(changes, order) => self.roll(changes, order.clone()),
             _ if let Some(release) = step.broker_release() => {
                 self.roll_brokers(&self.broker_only_nodes(), release, step.node_changes());
             }
@@ -379,24 +379,18 @@ impl<'a> PlanRunner<'a> {
         self.run().has_role(id, ProcessRole::Controller)
     }
 
-    pub(super) fn roll(&mut self, changes: &NodeChanges, order: &RollOrder) {
-        let mut pacing = self.pacing();
-        let ids = match order {
-            RollOrder::Given(ids) => {
-                pacing.order = operator::RollOrder::AsGiven;
-                ids.clone()
-            }
-            RollOrder::LeaderLast => {
-                let mut ids = self.cluster.ids();
-                ids.retain(|id| {
-                    self.is_controller(*id)
-                        || changes.releases.contains_key(id)
-                        || changes.configs.contains_key(id)
-                });
-                ids.sort_unstable();
-                ids
-            }
-        };
+    pub(super) fn roll(&mut self, changes: &NodeChanges, order: Option<Vec<NodeId>>) {
+        let ids = order.unwrap_or_else(|| {
+            let (mut ids, leader) = (self.cluster.ids(), self.run().leader());
+            ids.retain(|id| {
+                self.is_controller(*id)
+                    || changes.releases.contains_key(id)
+                    || changes.configs.contains_key(id)
+            });
+            ids.sort_by_key(|id| (Some(*id) == leader, *id));
+            ids
+        });
+        let pacing = self.pacing();
         let stopped_at =
             self.operate_with(changes, pacing, |operator| operator.roll(ids, None, None));
         self.stopped_after = stopped_at.or(self.stopped_after);

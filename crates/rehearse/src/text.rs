@@ -10,7 +10,7 @@ use releases::Release;
 use scenario::action::UpgradeType;
 
 use super::facts::level_name;
-use super::plan::{NodeChanges, PhaseFault, RollOrder, Step};
+use super::plan::{NodeChanges, PhaseFault, Step};
 use crate::lists::non_empty;
 
 impl fmt::Display for Step {
@@ -20,8 +20,8 @@ impl fmt::Display for Step {
             Step::Roll(changes, order) => {
                 write!(f, "roll{}, ", describe_changes(changes, " to "))?;
                 match order {
-                    RollOrder::LeaderLast => f.write_str("the leader last"),
-                    RollOrder::Given(ids) => write!(f, "nodes {}", join(ids, ", ")),
+                    None => f.write_str("the leader last"),
+                    Some(ids) => write!(f, "nodes {}", join(ids, ", ")),
                 }
             }
             Step::UpdateFeature {

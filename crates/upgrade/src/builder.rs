@@ -1,5 +1,6 @@
 //! Builds an upgrade path from explicit steps.
 
+use engine::operator::RollOrder;
 use records::build::Build;
 use records::feature::{FeatureTable, METADATA_VERSION, ReleaseLine};
 use releases::Release;
@@ -11,7 +12,7 @@ use crate::error::Error;
 use crate::expected::{ExpectedState, finalization};
 use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::path::{Brokers, History, Setup, UpgradePath};
-use crate::step::{FeatureLevel, RollOrder, Step};
+use crate::step::{FeatureLevel, Step};
 use crate::stored_config::{Scope, StoredConfig};
 
 /// Builds an [`UpgradePath`]. [`Self::build`] reports the first error.

@@ -10,6 +10,7 @@ pub(crate) use refusals::INVALID_UPDATE;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use engine::operator::RollOrder;
 use records::NodeId;
 use records::feature::{
     Capability, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion,
@@ -24,7 +25,7 @@ use scenario::condition::Fact;
 use crate::format::EarlyUpgrade;
 use crate::path::{Brokers, History, Setup, UpgradePath};
 use crate::stage::Stage;
-use crate::step::{FeatureLevel, Mistake, RollOrder, Step, UnsupportedStep};
+use crate::step::{FeatureLevel, Mistake, Step, UnsupportedStep};
 use crate::unsupported::{MAX_BROKERS, MAX_CONTROLLERS, Unsupported};
 use crate::unsupported_step::UnsupportedOperation;
 use search::workload::supports;

@@ -41,6 +41,7 @@ mod verdict;
 
 pub use builder::UpgradePathBuilder;
 pub use checker::Checker;
+pub use engine::operator::RollOrder;
 pub use error::Error;
 pub use fault::InjectedFault;
 pub use format::{EarlyUpgrade, FormatOptions};
@@ -52,7 +53,7 @@ pub use path::{Brokers, History, Setup, UpgradePath};
 pub use precaution::Precaution;
 pub use search::workload::Fault;
 pub use stage::Stage;
-pub use step::{FeatureLevel, Mistake, NodeList, RollOrder, Step, UnsupportedStep};
+pub use step::{FeatureLevel, Mistake, NodeList, Step, UnsupportedStep};
 pub use stored_config::{ConfigFate, endangered_configs};
 pub use unsupported::Unsupported;
 pub use unsupported_step::{ClusterState, UnsupportedOperation};

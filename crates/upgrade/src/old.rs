@@ -1,11 +1,12 @@
 //! Reads the spellings of steps and faults that earlier releases have printed for `explore --steps`. Users keep such texts as tests.
 
+use engine::operator::RollOrder;
 use search::workload::Fault;
 use strum::VariantArray;
 
 use crate::expected::ExpectedState;
 use crate::path::UpgradePath;
-use crate::step::{FeatureLevel, Mistake, RollOrder, Step, UnsupportedStep};
+use crate::step::{FeatureLevel, Mistake, Step, UnsupportedStep};
 use crate::step_text::variant;
 
 const UNSUPPORTED_STEPS: [UnsupportedStep; 5] = [

@@ -10,7 +10,7 @@ mod unsupported;
 
 use config::ProcessRole;
 use determinism::{Rng, Time};
-use engine::operator::{self, Host, Moment, Pacing, Purpose, Recovery, VoterChange};
+use engine::operator::{self, Host, Moment, Pacing, Purpose, Recovery, RollOrder, VoterChange};
 use engine::run::Run;
 use invariants::Symptom;
 use quorum_controller::request::Execution;
@@ -25,7 +25,7 @@ use crate::expected::ExpectedState;
 use crate::fault::InjectedFault;
 use crate::path::{History, UpgradePath};
 use crate::precaution::Precaution;
-use crate::step::{FeatureLevel, NodeList, RollOrder, Step, UnsupportedStep};
+use crate::step::{FeatureLevel, NodeList, Step, UnsupportedStep};
 use crate::unsupported_step::Aftermath;
 use crate::{preamble, requests};
 use search::workload::{Cluster, Draw, selector, update_feature};
@@ -210,8 +210,6 @@ impl Operator<'_> {
         if self.goal.setup.has_wildcard_listener {
             pacing.recovery = Recovery::InStagesWithoutAddress;
         }
-        // `roll` has sorted the nodes, because a partial roll takes only the first ones.
-        pacing.order = operator::RollOrder::AsGiven;
         operator::Operator::new(self, pacing)
     }
 
@@ -256,18 +254,10 @@ impl Operator<'_> {
         if self.goal.setup.has_maintenance {
             self.rng.shuffle(&mut nodes);
         }
-        let order = match order {
-            RollOrder::LeaderLast => Pacing::UPGRADE_PATH.order,
-            RollOrder::LeaderFirst => operator::RollOrder::LeaderFirst,
-            RollOrder::BrokersFirst => operator::RollOrder::BrokersFirst,
-            RollOrder::Random => {
-                self.rng.shuffle(&mut nodes);
-                operator::RollOrder::AsGiven
-            }
-        };
-        let leader = self.cluster.run.leader();
-        let is_controller = |id| self.cluster.run.has_role(id, ProcessRole::Controller);
-        order.sort(&mut nodes, leader, is_controller);
+        if order == RollOrder::Random {
+            self.rng.shuffle(&mut nodes);
+        }
+        order.sort(&mut nodes, &self.cluster.run);
         nodes.truncate(limit);
         self.roll_in_order(nodes, release)
     }
@@ -275,19 +265,15 @@ impl Operator<'_> {
     /// Rolls in the order of a scenario's `roll`: as written, and within a role the followers, the leader and the brokers.
     fn roll_nodes(&mut self, release: Release, list: &NodeList) -> Progress {
         let run = &self.cluster.run;
-        let sort = |ids: &mut [NodeId]| {
-            let is_controller = |id| run.has_role(id, ProcessRole::Controller);
-            operator::RollOrder::ControllersFirst.sort(ids, run.leader(), is_controller);
-        };
         let (members, mut nodes) = (self.goal.nodes(), Vec::new());
         for selector in list.selectors() {
             let mut ids = run.select(selector);
             ids.retain(|id| members.contains(id) && !nodes.contains(id));
-            sort(&mut ids);
+            RollOrder::LeaderLast.sort(&mut ids, run);
             nodes.extend(ids);
         }
         if list.is_leader_last {
-            sort(&mut nodes);
+            RollOrder::LeaderLast.sort(&mut nodes, run);
         }
         self.roll_in_order(nodes, release)
     }

@@ -1,5 +1,6 @@
 //! Shrinks a failed path by steps, then by faults and nodes.
 
+use engine::operator::RollOrder;
 use itertools::Itertools;
 use records::NodeId;
 use releases::Release;
@@ -11,7 +12,7 @@ use crate::execution::Execution;
 use crate::expected::ExpectedState;
 use crate::format::{EarlyUpgrade, FormatOptions};
 use crate::path::{Brokers, History, Setup, UpgradePath};
-use crate::step::{Mistake, RollOrder, Step};
+use crate::step::{Mistake, Step};
 use crate::verdict::Verdict;
 use search::DEFAULT_EVENT_BUDGET;
 use search::Failure;

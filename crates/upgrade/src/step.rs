@@ -3,11 +3,11 @@
 use std::fmt;
 
 use engine::describe::version_name;
+use engine::operator::RollOrder;
 use records::NodeId;
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::Release;
 use scenario::action::{NodeSelector, Nodes, RELEASE_VERSION};
-use strum::VariantArray;
 
 /// One operation of Kafka's upgrade guide. It is complete when every node has caught up and a write was acknowledged.
 ///
@@ -83,20 +83,6 @@ pub enum UnsupportedStep {
     ReformatMajority,
     /// Kills the leader, and starts it with an empty disk before the others have elected another.
     ReformatLeader,
-}
-
-/// The order of the nodes in a roll.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
-#[non_exhaustive]
-pub enum RollOrder {
-    /// The followers, the leader, and then the brokers.
-    LeaderLast,
-    /// The leader, the followers, and then the brokers.
-    LeaderFirst,
-    /// The brokers, the followers, and then the leader.
-    BrokersFirst,
-    /// Any order, which the seed decides.
-    Random,
 }
 
 /// The ids and roles of a `roll` command. It has a fixed size, so that a [`Step`] can be copied.

@@ -4,6 +4,7 @@
 
 use std::fmt;
 
+use engine::operator::RollOrder;
 use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::KRAFT_VERSION;
@@ -12,7 +13,7 @@ use scenario::action::{ClientAction, NodeSelector, Nodes, UpgradeType};
 use scenario::verbs::time::{Roll, Timing};
 use scenario::{Action, Command, ExpectedOutcome};
 
-use crate::step::{FeatureLevel, Mistake, NodeList, RollOrder, Step, UnsupportedStep};
+use crate::step::{FeatureLevel, Mistake, NodeList, Step, UnsupportedStep};
 
 /// The steps that are one word, or two with `unsupported`.
 const PROCEDURES: [Step; 6] = [
@@ -205,7 +206,7 @@ impl fmt::Display for Step {
             Step::Roll(release, RollOrder::BrokersFirst) => {
                 write!(f, "roll brokers all to {release}")
             }
-            Step::Roll(release, RollOrder::Random) => write!(f, "roll to {release}; random-order"),
+            Step::Roll(release, _) => write!(f, "roll to {release}; random-order"),
             Step::PartialRoll(release, order, count) => {
                 write!(f, "{}; stop-after {count}", Step::Roll(release, order))
             }

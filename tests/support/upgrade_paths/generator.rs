@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use determinism::Rng;
 use records::NodeId;
 use records::feature::Capability;
-use rehearse::{NodeChanges, RollOrder, StartOrder, Step};
+use rehearse::{NodeChanges, StartOrder, Step};
 use releases::Release;
 
 use super::path::Path;
@@ -73,7 +73,7 @@ pub(super) fn restart_step(release: Release) -> Step {
 /// A step that restarts one node on `release`.
 pub(super) fn roll_step(id: NodeId, release: Release) -> Step {
     let releases = BTreeMap::from([(id, release)]);
-    Step::Roll(node_changes(releases), RollOrder::Given(vec![id]))
+    Step::Roll(node_changes(releases), Some(vec![id]))
 }
 
 fn node_changes(releases: BTreeMap<NodeId, Release>) -> NodeChanges {

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use rehearse::{RollOrder, Step};
+use rehearse::Step;
 
 use super::judge::PathVerdict;
 use super::path::Path;
@@ -62,10 +62,8 @@ pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> Str
 pub fn describe_path(path: &Path) -> String {
     let mut path = path.clone();
     path.steps.dedup_by(|next, roll| {
-        let (
-            Step::Roll(next_changes, RollOrder::Given(ids)),
-            Step::Roll(changes, RollOrder::Given(order)),
-        ) = (&*next, roll)
+        let (Step::Roll(next_changes, Some(ids)), Step::Roll(changes, Some(order))) =
+            (&*next, roll)
         else {
             return false;
         };

@@ -3,7 +3,7 @@
 use determinism::Rng;
 use disk::Operation;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
-use rehearse::{NodeChanges, PhaseFault, RollOrder, StartOrder, Step};
+use rehearse::{NodeChanges, PhaseFault, StartOrder, Step};
 use releases::Release;
 use scenario::action::{DiskPoint, QuorumKind, UpgradeType};
 
@@ -116,7 +116,7 @@ fn random_step(path: &Path, state: &Expected, rng: &mut Rng) -> Step {
     match rng.below(20) {
         0..8 => {
             let changes = NodeChanges::for_release(&controllers, release);
-            Step::Roll(changes, RollOrder::LeaderLast)
+            Step::Roll(changes, None)
         }
         8..10 => {
             let nodes = [controllers, path.separate_brokers()].concat();

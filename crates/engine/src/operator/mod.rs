@@ -11,10 +11,12 @@ mod host;
 mod own_change;
 mod pacing;
 mod processes;
+mod roll_order;
 
 pub use admin_client::VoterChange;
 pub use host::{Host, Moment, Purpose};
-pub use pacing::{IsrWait, Pacing, Recovery, RollOrder};
+pub use pacing::{IsrWait, Pacing, Recovery};
+pub use roll_order::RollOrder;
 
 /// Operates the cluster of a [`Host`].
 #[derive(Debug)]

@@ -1,7 +1,6 @@
 //! [`Pacing`]: the table of the ways in which the callers of an operator differ. Stored scenarios depend on the first row.
 
 use determinism::Time;
-use records::NodeId;
 use world::STOP_TIMEOUT;
 
 /// `request.timeout.ms` of Kafka's admin client (`4.4:clients/…/admin/AdminClientConfig.java`).
@@ -9,11 +8,10 @@ const REQUEST_TIMEOUT: Time = Time::from_secs(30);
 /// `default.api.timeout.ms`, from the same file.
 const API_TIMEOUT: Time = Time::from_secs(60);
 
-/// In which order an operator works, and how long it waits and retries.
+/// How long an operator waits and retries.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Pacing {
-    pub order: RollOrder,
     pub isr_wait: IsrWait,
     pub recovery: Recovery,
     /// The limit of each wait, except for a shutdown or a response.
@@ -31,7 +29,6 @@ pub struct Pacing {
 impl Pacing {
     /// The commands of a scenario. Its `admin` has the defaults of Kafka's admin client, without their jitter.
     pub const SCENARIO: Pacing = Pacing {
-        order: RollOrder::ControllersFirst,
         isr_wait: IsrWait::Required,
         recovery: Recovery::CaughtUp,
         timeout: Time::from_secs(60),
@@ -46,7 +43,6 @@ impl Pacing {
     /// The methods of `kraftsim::Cluster`, whose caller gets the first response. A lagging broker may catch up only after its
     /// upgrade, so the ISRs do not hold up a roll.
     pub const LIBRARY: Pacing = Pacing {
-        order: RollOrder::LeaderLast,
         isr_wait: IsrWait::BestEffort,
         stops_stopped_nodes: false,
         retry_on: RetryOn::AnyError,
@@ -57,7 +53,6 @@ impl Pacing {
     /// Generated upgrade paths. The timeout is the time allowed for recovery, plus the duration of the longest fault. The backoff
     /// outlasts the seconds for which a new leader rejects kraft.version 1.
     pub const UPGRADE_PATH: Pacing = Pacing {
-        order: RollOrder::ControllersFirst,
         isr_wait: IsrWait::Required,
         recovery: Recovery::InStages,
         timeout: Time::from_secs(70),
@@ -71,7 +66,6 @@ impl Pacing {
 
     /// Rehearsals. A plan can change the timeout and the number of attempts.
     pub const REHEARSAL: Pacing = Pacing {
-        order: RollOrder::LeaderLast,
         isr_wait: IsrWait::Skipped,
         recovery: Recovery::Settled,
         timeout: Time::from_secs(12),
@@ -88,39 +82,6 @@ impl Pacing {
     pub fn with_attempts(mut self, attempts: u32) -> Self {
         self.retry_limit = RetryLimit::Attempts(attempts);
         self
-    }
-}
-
-/// The order of the nodes in a roll.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RollOrder {
-    /// The followers, the leader, and then the brokers.
-    ControllersFirst,
-    /// The brokers, the followers, and then the leader.
-    BrokersFirst,
-    LeaderFirst,
-    LeaderLast,
-    AsGiven,
-}
-
-impl RollOrder {
-    /// Sorts the nodes. Those that the order does not distinguish keep their places.
-    pub fn sort(
-        self,
-        ids: &mut [NodeId],
-        leader: Option<NodeId>,
-        is_controller: impl Fn(NodeId) -> bool,
-    ) {
-        ids.sort_by_key(|id| {
-            let leads = Some(*id) == leader;
-            match self {
-                RollOrder::ControllersFirst => (!is_controller(*id), leads),
-                RollOrder::BrokersFirst => (is_controller(*id), leads),
-                RollOrder::LeaderFirst => (false, !leads),
-                RollOrder::LeaderLast => (false, leads),
-                RollOrder::AsGiven => (false, false),
-            }
-        });
     }
 }
 

@@ -95,19 +95,14 @@ impl<H: Host> Operator<'_, H> {
         self.host.perform(DiskAction::Format(format).into())
     }
 
-    /// Restarts one node after the other, and waits until each has recovered and `until` holds. Returns the node at which the roll
+    /// Restarts the nodes in the given order, and waits until each has recovered and `until` holds. Returns the node at which the roll
     /// stopped, or `None` if it is complete.
     pub fn roll(
         &mut self,
-        mut ids: Vec<NodeId>,
+        ids: Vec<NodeId>,
         release: Option<Release>,
         until: Option<&Condition>,
     ) -> Result<Option<NodeId>, H::Error> {
-        let run = self.host.run();
-        let is_controller = |id| run.has_role(id, ProcessRole::Controller);
-        self.pacing
-            .order
-            .sort(&mut ids, run.leader(), is_controller);
         for id in ids {
             if !self.await_other_brokers(id)? {
                 return Ok(Some(id));

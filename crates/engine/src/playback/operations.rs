@@ -1,6 +1,5 @@
 //! Executes the commands that an [`Operator`] carries out: `stop`, `roll` and `admin`, and the parts of `restart` and `upgrade`.
 
-use config::ProcessRole;
 use determinism::Time;
 use itertools::Itertools as _;
 use records::NodeId;
@@ -63,7 +62,6 @@ impl Sim {
     pub(super) fn roll(&mut self, roll: &Roll, span: &Span) -> Result<(), Problem> {
         let ids = self.nodes_to_roll(roll, span);
         let mut pacing = Pacing::SCENARIO;
-        pacing.order = RollOrder::AsGiven;
         if roll.until.is_some() {
             pacing.isr_wait = IsrWait::Skipped;
         }
@@ -212,9 +210,7 @@ impl Sim {
 
 /// The followers, the leader, and then the nodes that are only brokers.
 fn default_order(run: &Run, mut ids: Vec<NodeId>) -> Vec<NodeId> {
-    let is_controller = |id| run.has_role(id, ProcessRole::Controller);
-    let order = Pacing::SCENARIO.order;
-    order.sort(&mut ids, run.leader(), is_controller);
+    RollOrder::LeaderLast.sort(&mut ids, run);
     ids
 }
 

@@ -19,7 +19,8 @@ impl Cluster {
     pub fn roll(&mut self, release: Release) -> Result<bool, Problem> {
         self.bind(release)?;
         let mut node_ids = self.nodes();
-        node_ids.sort_unstable();
+        let leader = self.leader();
+        node_ids.sort_by_key(|id| (Some(*id) == leader, *id));
         let stopped_at = Operator::new(&mut Script::new(self), Pacing::LIBRARY).roll(
             node_ids,
             Some(release),

@@ -22,7 +22,7 @@ use super::line::{Entry, PathLine, PathStep};
 use super::setup::Setup;
 use crate::command_step::named_ids;
 use crate::stored::has_files;
-use crate::{CommandStep, Plan, PlannedNode, RollOrder, StartEvent, StartOrder, Step};
+use crate::{CommandStep, Plan, PlannedNode, StartEvent, StartOrder, Step};
 
 /// The most controllers that are rolled in every order.
 pub const MAX_PERMUTED_NODES: usize = 5;
@@ -57,7 +57,7 @@ pub fn plans(
     let plan_with_order = |order| {
         let mut plan = plan.clone();
         if let Some(Step::Roll(_, roll_order)) = plan.steps.get_mut(at) {
-            *roll_order = RollOrder::Given(order);
+            *roll_order = Some(order);
         }
         plan
     };
@@ -311,8 +311,7 @@ impl<'a> StepBuilder<'a> {
     }
 
     fn permute_last_roll(&mut self) -> Built {
-        let Some(Step::Roll(_, RollOrder::LeaderLast)) = self.plan.steps.get(self.last_command)
-        else {
+        let Some(Step::Roll(_, None)) = self.plan.steps.get(self.last_command) else {
             return Err(PlanErrorKind::OrderWithoutRoll);
         };
         match self.permuted_roll_index.replace(self.last_command) {

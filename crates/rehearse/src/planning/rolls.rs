@@ -10,7 +10,7 @@ use super::builder::{Built, StepBuilder};
 use super::error::PlanErrorKind;
 use super::line::PathStep;
 use crate::command_step::named_ids;
-use crate::{Inventory, NodeChanges, RollOrder, StartOrder, Step};
+use crate::{Inventory, NodeChanges, StartOrder, Step};
 
 /// The selector, if there is only one.
 pub(super) fn only(nodes: &Nodes) -> Option<NodeSelector> {
@@ -51,7 +51,7 @@ impl StepBuilder<'_> {
     fn roll_in_order(&mut self, ids: Vec<NodeId>, release: Option<Release>) {
         if !ids.is_empty() {
             let changes = self.take_changes(&ids, release);
-            let roll = Step::Roll(changes, RollOrder::Given(ids));
+            let roll = Step::Roll(changes, Some(ids));
             self.plan.steps.push(roll);
         }
     }
@@ -65,7 +65,7 @@ impl StepBuilder<'_> {
             self.roll_in_order(controllers, roll.release);
         } else {
             let changes = self.take_changes(&controllers, roll.release);
-            let step = Step::Roll(changes, RollOrder::LeaderLast);
+            let step = Step::Roll(changes, None);
             self.plan.steps.push(step);
         }
         let has_absent_brokers = || {
@@ -107,7 +107,7 @@ impl StepBuilder<'_> {
         if order.is_empty() {
             let ids = changes.releases.keys().copied().collect::<Vec<_>>();
             changes.configs = self.take_changes(&ids, None).configs;
-            let roll = Step::Roll(changes, RollOrder::LeaderLast);
+            let roll = Step::Roll(changes, None);
             self.plan.steps.push(roll);
             return Ok(());
         }
@@ -119,7 +119,7 @@ impl StepBuilder<'_> {
         // The nodes that the order leaves out keep their releases.
         let skipped = before.iter().filter(|(id, _)| !order.contains(id));
         self.node_releases.extend(skipped);
-        let roll = Step::Roll(changes, RollOrder::Given(order));
+        let roll = Step::Roll(changes, Some(order));
         self.plan.steps.push(roll);
         Ok(())
     }

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use engine::operator::RollOrder;
 use records::NodeId;
 use releases::Release;
 use scenario::action::NodeSelector::{All, Brokers, Controllers, Followers, Leader, Number};
 
 use super::{ExpectedState, applies};
-use crate::step::{NodeList, RollOrder, Step};
+use crate::step::{NodeList, Step};
 use crate::unsupported::Unsupported;
 
 impl ExpectedState {

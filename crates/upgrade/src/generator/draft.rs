@@ -1,6 +1,7 @@
 //! Draws the steps of a path.
 
 use determinism::Rng;
+use engine::operator::RollOrder;
 use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
@@ -9,7 +10,7 @@ use search::workload::{Draw, Fault, supports};
 
 use crate::expected::{ExpectedState, finalization};
 use crate::path::{Brokers, UpgradePath};
-use crate::step::{FeatureLevel, Mistake, RollOrder, Step};
+use crate::step::{FeatureLevel, Mistake, Step};
 
 /// An upgrade path under construction. A method that returns `bool` reports whether it added its steps, unless noted.
 pub(super) struct Draft<'a> {

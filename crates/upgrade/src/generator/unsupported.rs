@@ -1,6 +1,7 @@
 //! Puts an unsupported step into a supported path.
 
 use determinism::Rng;
+use engine::operator::RollOrder;
 use records::feature::KRAFT_VERSION;
 use releases::Release;
 use search::workload::{Draw, Fault, supports};
@@ -8,7 +9,7 @@ use search::workload::{Draw, Fault, supports};
 use crate::expected::ExpectedState;
 use crate::format::FormatOptions;
 use crate::path::{Brokers, History, UpgradePath};
-use crate::step::{RollOrder, Step, UnsupportedStep};
+use crate::step::{Step, UnsupportedStep};
 
 /// One step of each kind, in random order. `releases` has those to which the nodes can be switched.
 pub(super) fn candidates(releases: &[Release], rng: &mut Rng) -> Vec<UnsupportedStep> {

@@ -11,8 +11,8 @@ use history::{History, PARTITION_DIR, isr_change};
 use records::NodeId;
 use rehearse::diagnose::{NodeFacts, majority_end};
 use rehearse::{
-    NodeChanges, Plan, PlannedNode, Rehearsal, RollOrder, RollbackCheck, StartEvent, StartOrder,
-    Step, rehearse,
+    NodeChanges, Plan, PlannedNode, Rehearsal, RollbackCheck, StartEvent, StartOrder, Step,
+    rehearse,
 };
 use releases::Release;
 use scenario::action::UpgradeType;
@@ -26,7 +26,7 @@ fn roll_plan(nodes: impl Into<Vec<PlannedNode>>) -> Plan {
             releases,
             ..NodeChanges::default()
         },
-        RollOrder::LeaderLast,
+        None,
     )];
     plan
 }
