@@ -163,7 +163,7 @@ fn unknown_name_error(name: &str) -> Diagnosis {
     if is_problem_name(name) {
         return Diagnosis::new("this is the name of a problem that `rehearse` or `diagnose` reports")
             .found(name)
-            .advice("their output describes it, with its cause and what to do; --accept takes the name (docs/upgrades.md, \"In a pipeline\")");
+            .advice("their output describes it, with its cause and what to do; --accept takes the name (docs/rehearsal.md, \"In a pipeline\")");
     }
     let nearest = index::nearest_names(name);
     if nearest.is_empty() && is_log_line(name) {

@@ -127,7 +127,7 @@ impl Args for PathArgs {
                     _ => arg.value_name(*value),
                 })
             });
-        let help = "Read options and steps from a path file (docs/upgrades.md); an option of the command line replaces that of the file, or adds to it if it can be repeated";
+        let help = "Read options and steps from a path file (docs/rehearsal.md); an option of the command line replaces that of the file, or adds to it if it can be repeated";
         let path = option(PATH).value_name("FILE").help(help);
         command.arg(path.value_parser(value_parser!(PathBuf)))
     }

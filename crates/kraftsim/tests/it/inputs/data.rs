@@ -51,7 +51,7 @@ fn sparse_files_and_hard_links_are_read_from_archives() {
 
 #[test]
 fn the_documented_collect_commands_preserve_the_verdict() {
-    let manual = repo_file("docs/upgrades.md");
+    let manual = repo_file("docs/rehearsal.md");
     let line = |start: &str| manual.lines().find(|line| line.starts_with(start)).unwrap();
     let case = combined_node();
     let report = |data: &str| case.report(&format!("-c c --data 1={data}"), 0).0;

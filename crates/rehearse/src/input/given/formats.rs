@@ -111,7 +111,7 @@ fn parse(
         )
         .at(file)
         .expected("a server.properties, an environment file or a Compose file")
-        .advice("run kraftsim collect in each pod: see docs/upgrades.md#collecting-the-files")),
+        .advice("run kraftsim collect in each pod: see docs/rehearsal.md#collecting-the-files")),
     }
 }
 

@@ -32,7 +32,7 @@ pub(super) fn read(
     else {
         return Err(Diagnosis::new("collect needs the properties file with which the server starts")
             .at(file)
-            .advice("run it inside the container, on the file that the image has written: see docs/upgrades.md#collecting-the-files"));
+            .advice("run it inside the container, on the file that the image has written: see docs/rehearsal.md#collecting-the-files"));
     };
     check_joined_lines(source.properties.iter()).map_err(|error| error.at(file))?;
     let written = without_continued_words(&source)?;
