@@ -11,7 +11,7 @@ use crate::support::run_captured;
 const INVARIANTS_INTRODUCTION: &str = "\
 # Invariants
 
-`kraftsim explain LOG-1` prints one of these, with its source. [Invariants and fault model](../invariants.md) says where they are checked.
+`kraftsim explain LOG-1` prints one of these, with its source. [Invariants and fault model](../invariants.md) says where they are checked, and what *strict* means.
 This page is generated, and a test checks that it is current.
 ";
 
@@ -40,9 +40,24 @@ fn the_manual_defines_every_invariant_as_explain_does() {
             entries.map(|entry| ["invariant", "sentence"].map(|key| entry[key].as_str().unwrap()));
         let rows: String = entries
             .filter(|[id, _]| Invariants::kind(id) == Some(kind))
-            .map(|[id, definition]| ["| ", id, " | ", definition, " |\n"].concat())
+            .map(|[id, definition]| {
+                let strict = if Invariants::needs_strict(id) {
+                    "yes"
+                } else {
+                    ""
+                };
+                let details = Invariants::details(id).unwrap_or_default();
+                [
+                    "| ", id, " | ", definition, " | ", strict, " | ", details, " |\n",
+                ]
+                .concat()
+            })
             .collect();
-        page.extend(["\n## ", heading, "\n\n| id | definition |\n|---|---|\n"]);
+        page.extend([
+            "\n## ",
+            heading,
+            "\n\n| id | definition | strict | how it is checked |\n|---|---|---|---|\n",
+        ]);
         page.push_str(&rows);
     }
     let path = repository::root().join("docs/generated/invariants.md");

@@ -53,6 +53,11 @@ impl Invariants {
         find(id).map(|(_, kind)| kind)
     }
 
+    /// When the check `id` runs and what it allows; `None` if its description says all.
+    pub fn details(id: &str) -> Option<&'static str> {
+        Some(find(id)?.0.details).filter(|details| !details.is_empty())
+    }
+
     /// Whether the invariant `id` is checked only in a strict run.
     pub fn needs_strict(id: &str) -> bool {
         strict_checks().any(|(check, _)| check.id == id)

@@ -19,6 +19,7 @@ impl CustomChecker {
         Check {
             id: self.current.id(),
             statement: self.current.sentence(),
+            details: "",
             source: self.current.source(),
             input: "any observation",
         }

@@ -80,6 +80,8 @@ impl CheckKind {
 pub(crate) struct Check {
     pub(crate) id: &'static str,
     pub(crate) statement: &'static str,
+    /// When the check runs and what it allows, where the statement does not say that.
+    pub(crate) details: &'static str,
     /// The KIP or the document that states it.
     pub(crate) source: &'static str,
     /// What the check needs from a run, as a noun phrase such as "a new snapshot".

@@ -15,6 +15,15 @@
 //! timeout. Some others are checked only in a [strict](Invariants::strict) run. LIN-2 and LIN-3 use the [`controller_model`], and TOOL-2 the
 //! [`format_model`].
 //!
+//! No invariant takes its expected value from the memory of the node that it checks, except LIN-3. It uses the simulated disks, earlier
+//! observations, the requests and faults, and a reference model that shares only the release rules with the controller.
+//!
+//! A run has one list of violations. It has each symptom of an invariant once, from the first time that a check finds it, and each new
+//! exit. If a symptom returns in another process, or for other records, that is a *repeat*, which the verdict lists if it adds a cause.
+//! With real nodes, each signature counts as a symptom, and there are no repeats.
+//!
+//! A check passes only if it has compared something. Each exemption inside it is a [`Skip`], which it counts only when it needs it.
+//!
 //! Violations that known Kafka bugs cause are reported too. Callers can match them against [`known_failures`].
 //!
 //! DUR-1 does not cover batches that a process finds in its log, because Kafka does not sync them. The previous

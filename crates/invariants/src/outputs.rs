@@ -1,5 +1,9 @@
 //! [`Outputs`]: what a run has shown of a build of Kafka, in a form that can be compared with the run of another build.
 //!
+//! Random ids, salts, broker epochs and error messages are not compared. A secret is compared without being printed, unless its salt or
+//! its moment differs. While all earlier outputs came at the same moments, every change counts. After that, one counts only if no timer,
+//! random choice or request without a result can explain it. Two runs with different hashes are not compared if one has left no outputs.
+//!
 //! Reading order: [`Output`], [`Outputs`], and `difference` for the comparison.
 
 mod difference;

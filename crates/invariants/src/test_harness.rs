@@ -74,6 +74,7 @@ pub(super) fn check(id: &'static str) -> Check {
     Check {
         id,
         statement: "",
+        details: "",
         source: "",
         input: "",
     }

@@ -15,6 +15,10 @@
 //!
 //! A run can have a failure several times, each for its own cause. If a fix keeps the schedule, their times tell them apart.
 //!
+//! A wait that fails for an exit has the cause of that exit. A search chooses its later lines from the state that a bug has caused, so
+//! with the fix a wait can be impossible, or an earlier one can fail. Such a rerun decides nothing, and the wait is named after the bug
+//! that broke the quorum.
+//!
 //! A finding is the cause if its mechanism was observed at this failure, and the failure needs no injected bug.
 
 mod repeats;

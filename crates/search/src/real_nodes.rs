@@ -7,6 +7,23 @@
 //! 3. The violation is a finding whose mechanism this run has observed, as on the model.
 //!
 //! A similar symptom is never enough, because a new bug in a patched build can have it too.
+//!
+//! For the first case, one more wrong record makes the failure new. The mechanisms are these:
+//!
+//! | known bug | what the run must show |
+//! |---|---|
+//! | CONFIG-OF-A-DELETED-TOPIC, LOST-SCRAM-USERS | A loader has applied the deletion together with other records. |
+//! | RECORD-AFTER-CHECKPOINT | A controller has resigned with exactly one record after its snapshot, and lacks that record. |
+//! | ELR-NOT-IN-SNAPSHOT | A snapshot was written while the feature was disabled. |
+//! | MISSING-EPOCHS | After a restart, the cached epochs begin at a snapshot of an earlier process. |
+//! | VOTERS-AFTER-TRUNCATION | The missed voter set was appended below the end of the log before a truncation. |
+//! | VOTERS-AFTER-CHECKPOINT | A voter set right after a new snapshot was truncated. |
+//! | PARTIAL-BOOTSTRAP | A controller has aborted the transaction that holds the only metadata.version. |
+//! | `standby-refuses-deletion` | The request went to a controller that was not active. |
+//!
+//! For the second, the scenario runs under its own seed and up to 16 others. The invariant, the symptom and the node must be equal, and so
+//! must the record, entity or request. Only the offset at which a check noticed that may differ. An exception must be thrown where the bug
+//! throws.
 
 use engine::playback::{Options, StopRule};
 use invariants::known_failures::KnownFailure;

@@ -1,4 +1,20 @@
 //! Generates random upgrade paths: the steps of Kafka's upgrade guide, with rollbacks and maintenance in between.
+//!
+//! A seed draws these:
+//!
+//! * **The environment:** `lan` in three paths of four, about half of them with other times for links or syncs.
+//! * **The nodes:** one, three or five voters, an observer in a third of the dynamic quorums, and brokers in three paths of ten.
+//! * **The format:** the old, the new or an earlier tool, with any metadata.version and options. Later nodes have options of their own.
+//! * **An early upgrade:** before the first start, for some of the nodes, or with a kill during the first activation. Together with the
+//!   tools, this gives each state of KIP-1170.
+//! * **What differs:** each config, feature level and record version in which the tables of the two releases differ. A path uses it
+//!   before the roll, and again after the steps.
+//! * **Mistakes,** which must be refused: a level that is too new or lacks its dependency, the wrong direction, `--unsafe`, an upgrade
+//!   while an old node is down, and voter changes that cannot apply.
+//! * **Maintenance,** in half of the paths. Clients delete or change the formatted users, and a voter that is removed is sometimes slow.
+//!   Nodes run `format --ignore-formatted` before a start, some with an added disk. Which nodes are new, which one leads a mixed quorum,
+//!   and which one is down during a feature update is drawn evenly. An early upgrade of a dynamic quorum tries to finalize before its
+//!   old voter has registered.
 
 mod draft;
 mod faults;

@@ -1,4 +1,6 @@
 //! Chooses the seeds in which the outputs of two builds are compared, and groups their [`Differences`].
+//!
+//! They are the compared seeds that have another hash, and those with the rarest kinds of records and responses: at most half of the seeds.
 
 use std::collections::BTreeSet;
 

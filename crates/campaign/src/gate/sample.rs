@@ -1,4 +1,7 @@
 //! Keeps track of which seeds have run on the baseline: all that fail on the patched build, and a sample of the others.
+//!
+//! The sample is one seed in 16, and at least four. These and the cached seeds are the *compared* seeds: the comparison of hashes and the
+//! baseline's counts cover only them.
 
 use determinism::Rng;
 

@@ -3,6 +3,9 @@
 //! Every seed that fails on the patched build has run on the baseline, so a further run can only add a failure of the baseline alone.
 //! The worst case for the patch is therefore that the baseline passes all remaining seeds. If the patch passes even then, they need
 //! not run. Otherwise they do, so a failing verdict rests on all seeds, or at a deadline on a test that allows for the missing ones.
+//!
+//! A failure of the baseline alone cannot change the status, so it gets few reruns. If the patched build fails in another way in its
+//! place, the failure is hidden by that one, and not fixed.
 
 use std::cell::LazyCell;
 use std::cmp::Reverse;

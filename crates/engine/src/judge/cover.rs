@@ -1,4 +1,7 @@
 //! Decides by their causes which violations the lines `expect violation` cover, and which repeats say something new.
+//!
+//! If neither of two violations has a known cause, a line covers both if both came before it, if they are about the same records, or if
+//! the damage of the first can lead to the second.
 
 use std::collections::BTreeSet;
 

@@ -6,6 +6,13 @@
 //! | [`ReferenceReplay`] | the reference model's `Metadata` | by [entries](crate::entries) at each change, and in full in an audit |
 //!
 //! The promises about metadata, LIN-1 and LIN-2 read the second one, each through a [`Follower`](crate::follower::Follower).
+//!
+//! The reference model has persistent maps, so it keeps the state after each batch, and finds what has changed between two states without
+//! reading the rest. The entries are what every metadata.version keeps in a snapshot; the ISRs, ACLs and quotas wait for an audit.
+//!
+//! Where the log does not determine the metadata, as after a gap or a record of an unknown type, LIN-2 and the promises continue from a
+//! node's image, in a copy of their own. SNAP-3 never feeds an image to the reference model. FEAT-1 and FEAT-2 follow the feature levels
+//! by themselves, because they also run on snapshots that are too large to replay.
 
 mod digests;
 mod image_replay;

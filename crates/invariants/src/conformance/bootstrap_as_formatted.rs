@@ -34,6 +34,7 @@ impl Checker for BootstrapAsFormatted {
         id: "BOOT-3",
         statement: "The committed bootstrap records are those of the source that the leader's release takes from its disk, plus \
             those that the release adds; they are committed only once, and all of them or none.",
+        details: "",
         source: "KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java",
         input: "an activation that writes bootstrap records",
     };

@@ -19,6 +19,7 @@ impl Checker for BrokerImage {
     const CHECK: Check = Check {
         id: "BRK-1",
         statement: "The metadata on which a broker acts are a replay of a committed prefix of the log.",
+        details: "",
         source: "KIP-500; KIP-631",
         input: "a broker that has loaded metadata",
     };
@@ -56,6 +57,7 @@ impl Checker for BrokerFeatures {
     const CHECK: Check = Check {
         id: "BRK-2",
         statement: "The release of every unfenced broker supports all finalized feature levels.",
+        details: "",
         source: "KIP-584; KIP-778",
         input: "an unfenced broker of a known release",
     };

@@ -11,6 +11,7 @@ impl Checker for FormatMatches {
         id: "TOOL-2",
         statement: "The storage tool accepts exactly the documented combinations of options, and writes the given feature levels \
             and credentials.",
+        details: "",
         source: "KIP-853; KIP-900; KIP-1022; 4.4:docs/operations/kraft.md",
         input: "a controller that 3.9 or later formats",
     };

@@ -13,6 +13,7 @@ impl Checker for FormattedAsRequested {
     const CHECK: Check = Check {
         id: "TOOL-1",
         statement: "A formatted disk contains the given voters and the levels of all features.",
+        details: "",
         source: "KIP-853; 4.4:metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java",
         input: "a formatted controller",
     };

@@ -24,6 +24,7 @@ impl<const K: u8> Checker for ImageChecker<K> {
             id: "TXN-1",
             statement: "Only the active controller sees the metadata of an open transaction; all others see it after the \
                 end of the transaction.",
+            details: "",
             source: "KIP-866; 4.4:metadata/src/main/java/org/apache/kafka/image/loader/MetadataBatchLoader.java",
             input: "loaded metadata",
         },
@@ -31,6 +32,8 @@ impl<const K: u8> Checker for ImageChecker<K> {
             id: "BOOT-2",
             statement: "The stable state of a controller is a replay of the committed records; it contains no \
                 uncommitted records and no records from local files.",
+            details: "On a real node with 2,000 entries of metadata or more, it runs at fewer offsets, in proportion to the \
+                entries.",
             source: "4.4:metadata/src/main/java/org/apache/kafka/controller/OffsetControlManager.java",
             input: "a controller's stable state",
         },
@@ -38,6 +41,10 @@ impl<const K: u8> Checker for ImageChecker<K> {
             id: "SNAP-3",
             statement: "A snapshot and the records after it give the same image as the whole log, on every node and at every \
                 committed offset, and in every release that supports the snapshot's feature levels.",
+            details: "Each change is compared by a digest, and the whole image when its process or the run ends. A snapshot \
+                that a process finds at its start is checked when it is loaded, and when the run ends. `audit` compares \
+                at once. It also objects to an imported or damaged snapshot that no node loads, and covers a cluster \
+                that began with a snapshot of more than 2,000 records.",
             source: "KIP-630; Kafka's raft simulation: ConsistentCommittedData",
             input: "loaded metadata",
         },

@@ -24,6 +24,7 @@ impl Checker for VersionsAllowed {
         id: "FEAT-2",
         statement: "Every written record has a version that the finalized metadata.version and kraft.version allow, and every \
             raft request has a version that its receiver supports.",
+        details: "",
         source: "KIP-584; KIP-853; 4.4:server-common/src/main/java/org/apache/kafka/server/common/MetadataVersion.java",
         input: "a committed record or a raft request",
     };

@@ -17,6 +17,7 @@ impl Promise for AcknowledgedIsDurable {
         id: "DUR-1",
         statement: "A process records each vote that it grants. It continues only once its election state and its \
             appended records are durable, except for records that it found in its log at start.",
+        details: "That a granted vote is recorded is a strict property.",
         source: "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/FileQuorumStateStore.java, KafkaRaftClient.java \
             (log.flush); TLA+: CommittedIsDurable",
         input: "a process that writes to its disk",

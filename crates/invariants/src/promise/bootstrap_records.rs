@@ -16,6 +16,9 @@ impl Promise for FormattedRecordsAreWritten {
         id: "BOOT-4",
         statement: "A controller that bootstraps the cluster writes all records of its zero checkpoint or, if that has none, of its \
             bootstrap.checkpoint. It omits no SCRAM user with which another controller was formatted.",
+        details: "If controllers were formatted with different feature levels, it accepts those of the first active one. It \
+            compares their users only until a bootstrap is committed, and only for disks that no command has changed \
+            since `format`.",
         source: "KIP-778; KIP-900; KIP-1170",
         input: "a bootstrap by a formatted controller",
     };

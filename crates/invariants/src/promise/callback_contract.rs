@@ -15,6 +15,7 @@ impl<const K: u8> Promise for CallbackContract<K> {
             statement: "A listener skips offsets only by loading one snapshot or bootstrap file, and then receives commits without \
                 gaps; it learns of each leader change once, and that it leads an epoch only after it has passed the start offset \
                 of this epoch.",
+            details: "",
             source: "4.4:raft/src/main/java/org/apache/kafka/raft/RaftClient.java (Listener)",
             input: "a callback of a listener",
         },
@@ -22,6 +23,7 @@ impl<const K: u8> Promise for CallbackContract<K> {
             id: "CB-2",
             statement: "An active controller never loads a snapshot or bootstrap file; when it stops being active, its \
                 memory returns to the last stable committed state.",
+            details: "",
             source: "4.4:raft/src/main/java/org/apache/kafka/raft/RaftClient.java (Listener)",
             input: "a callback of an active, modelled controller",
         },
@@ -29,6 +31,7 @@ impl<const K: u8> Promise for CallbackContract<K> {
             id: "CB-3",
             statement: "If raft leads an epoch on a node, then within a limited time the controller of this node becomes \
                 active in this epoch, or raft resigns.",
+            details: "",
             source: "KIP-631; KAFKA-14155",
             input: "a modelled leader",
         },

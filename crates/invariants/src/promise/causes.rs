@@ -24,6 +24,7 @@ impl Promise for ChangesHaveCauses {
         id: "META-4",
         statement: "Every committed record has a cause: a request that asks for it and has no final response yet, the bootstrap, \
             or a duty of the controller, such as fencing a broker and moving its leaderships.",
+        details: "",
         source: "KIP-631; KIP-778; KIP-868; KIP-966",
         input: "a committed metadata record",
     };

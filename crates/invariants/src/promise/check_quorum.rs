@@ -30,6 +30,7 @@ impl Promise for CheckQuorum {
         id: "LDR-4",
         statement: "A leader resigns if no majority of the voters has fetched from it for three fetch timeouts, and if it was \
             removed from the voters.",
+        details: "Its time limit is checked twice a second, and includes slack: Kafka resigns after 1.5 fetch timeouts.",
         source: "KIP-595 (check quorum); KAFKA-15489; 4.4:raft/src/main/java/org/apache/kafka/raft/LeaderState.java",
         input: "a leader",
     };

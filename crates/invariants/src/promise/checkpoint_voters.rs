@@ -20,6 +20,7 @@ impl Promise for CheckpointVoters {
     const CHECK: Check = Check {
         id: "SNAP-4",
         statement: "The voter set in a snapshot is the one that applies at the end of the snapshot.",
+        details: "",
         source: "KIP-853; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/PartitionListener.java",
         input: "a new snapshot of a dynamic quorum",
     };

@@ -13,6 +13,7 @@ impl Promise for CheckpointOfCommitted {
     const CHECK: Check = Check {
         id: "SNAP-1",
         statement: "A snapshot ends at or below the high watermark, its epoch matches the log, and it ends at a batch boundary.",
+        details: "",
         source: "KIP-630; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java (createNewSnapshot)",
         input: "a new snapshot",
     };

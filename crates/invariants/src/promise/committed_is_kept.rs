@@ -32,6 +32,7 @@ impl Promise for CommittedIsKept {
         id: "LOG-1",
         statement: "Committed records are never lost or changed, the high watermark never decreases or exceeds the log, and no \
             log is truncated below it.",
+        details: "When the run ends, some controller must have the last committed record.",
         source: "Raft §5.4 (leader completeness); KIP-595; Kafka's raft simulation: MonotonicHighWatermark",
         input: "a high watermark",
     };

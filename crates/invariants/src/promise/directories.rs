@@ -28,6 +28,7 @@ impl Promise for DirectoriesAreTracked {
         id: "DIR-1",
         statement: "A broker registers its log directories once metadata.version supports them, and each belongs to one broker. \
             A replica moves to another directory only at its broker's request, and does not lead from an offline one.",
+        details: "",
         source: "KIP-858",
         input: "a broker with log directories",
     };
@@ -204,6 +205,7 @@ impl Promise for CordonsAreRespected {
     const CHECK: Check = Check {
         id: "DIR-2",
         statement: "No new replica is placed on a broker whose log directories are all cordoned.",
+        details: "",
         source: "KIP-1066",
         input: "a new replica while a directory is cordoned",
     };

@@ -23,6 +23,7 @@ impl Promise for ElectionsAreSafe {
         statement: "A new leader is from the ISR, or from the ELR if no other member of the ISR remains. Any other is elected only \
             if none of these can lead, and only if it is the last known leader, unclean elections are enabled, \
             or an administrator asks for one.",
+        details: "",
         source: "KIP-460; KIP-704; KIP-966; 4.4:docs/operations/eligible-leader-replicas.md",
         input: "an election of a partition's leader",
     };
@@ -132,6 +133,7 @@ impl Promise for PartitionsHaveLeaders {
         id: "PART-2",
         statement: "When a partition loses its leader, or a broker is unfenced, a member of the ISR that can lead is elected at \
             once. With an empty ISR, the same holds for the ELR. If both are empty, the last leader is elected when it is unfenced.",
+        details: "",
         source: "KIP-631; KIP-966",
         input: "a partition whose leader is fenced, or that has none",
     };

@@ -25,6 +25,7 @@ impl Promise for ElrIsKept {
         statement: "The ELR has the replicas that left the ISR while it was below min.insync.replicas. A replica leaves the ELR only \
             if it joins the ISR, the ISR reaches its minimum, an election is unclean, it is reassigned away, or its broker \
             is unregistered or restarts uncleanly; after such a restart it must leave. A replica that is added is not eligible.",
+        details: "",
         source: "KIP-966",
         input: "a change of a partition with eligible leader replicas enabled",
     };
@@ -240,6 +241,7 @@ impl Promise for MinIsrIsFixed {
         id: "ELR-2",
         statement: "With eligible leader replicas enabled, the cluster has a min.insync.replicas and no node has its own. A change \
             of this config clears the ELRs that it affects, and nothing else clears all of them.",
+        details: "",
         source: "KIP-966; 4.4:docs/operations/eligible-leader-replicas.md",
         input: "eligible leader replicas enabled",
     };

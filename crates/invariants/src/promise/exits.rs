@@ -16,6 +16,8 @@ impl Promise for NoExit {
         id: "EXIT-1",
         statement: "A process exits or refuses to start only because of a disk error, a change of its files from outside, a feature \
             level in the log that is too new for its release, or an outage that keeps a broker from registering.",
+        details: "A file counts as changed only if its bytes differ, and only until Kafka has overwritten it. A crash loop is \
+            one violation.",
         source: "4.4:server-common/src/main/java/org/apache/kafka/server/fault/ProcessTerminatingFaultHandler.java",
         input: "a started process",
     };
@@ -83,6 +85,7 @@ impl Promise for NoUnexpectedError {
     const CHECK: Check = Check {
         id: "EXIT-2",
         statement: "An active controller renounces only if raft no longer leads, or after an injected error.",
+        details: "",
         source: "4.4:metadata/src/main/java/org/apache/kafka/controller/errors/EventHandlerExceptionInfo.java",
         input: "an active controller",
     };

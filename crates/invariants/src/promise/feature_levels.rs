@@ -30,6 +30,7 @@ impl Promise for LevelsAreSupported {
         id: "FEAT-3",
         statement: "A feature level is finalized only if every registered broker and controller, and every running voter of a \
             dynamic quorum, supports it. A broker is registered only if it supports every finalized level.",
+        details: "",
         source: "KIP-584; KIP-778; KIP-853; KIP-919",
         input: "a change of a feature level or a broker's registration, after the bootstrap",
     };
@@ -174,6 +175,7 @@ impl Promise for LevelsFitTogether {
         id: "FEAT-4",
         statement: "Every finalized feature level has the levels that it depends on, and metadata.version is never lowered past a \
             level that changed the metadata's format.",
+        details: "",
         source: "KIP-778; KIP-1022",
         input: "a change of a feature level",
     };

@@ -18,6 +18,7 @@ impl Promise for FormatIsComplete {
         id: "TOOL-4",
         statement: "However a run of the storage tool ends, a controller's new metadata log directory that has a meta.properties also \
             has all bootstrap records and initial voters of the format command.",
+        details: "It runs after each run of the tool, until the node has started.",
         source: "KIP-785; KIP-853; KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java",
         input: "a controller that the storage tool formats",
     };
@@ -64,6 +65,10 @@ impl Promise for BootstrapMatchesFormat {
         id: "BOOT-5",
         statement: "The committed bootstrap has exactly the feature levels and SCRAM users of the command that formatted its \
             controller, even if the bootstrap files were lost or never written.",
+        details: "It reports only what BOOT-4 does not. It leaves a controller to BOOT-4 if its disk was loaded or restored, \
+            or if a command has changed its log or its bootstrap files and left records in one of these. If a command \
+            has removed the records, it compares only the users, because state 0 of KIP-1170 has default levels by \
+            design.",
         source: "KIP-778; KIP-900; KIP-1022; KIP-1170",
         input: "a committed bootstrap by a controller that has the files of its `format`, or none",
     };

@@ -18,6 +18,7 @@ impl Promise for FormatChangesNoMore {
         statement: "The storage tool changes only the log directories without a meta.properties. Each gets that file, a controller's \
             metadata log directory gets bootstrap records, and no other directory gets a zero checkpoint. A modelled tool that \
             uses the zero checkpoint writes no bootstrap.checkpoint.",
+        details: "",
         source: "KIP-631; KIP-785; KIP-858; KIP-1170",
         input: "a run of the storage tool",
     };

@@ -14,6 +14,7 @@ impl Promise for InactiveBrokersStayOut {
         id: "BRK-6",
         statement: "A broker that is fenced or in a controlled shutdown joins no ISR. One in a controlled shutdown gives up its \
             leaderships, and gets no new ones.",
+        details: "",
         source: "KIP-841",
         input: "a new partition, or a change of one",
     };

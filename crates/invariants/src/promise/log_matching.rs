@@ -207,6 +207,7 @@ impl Promise for LogMatching {
     const CHECK: Check = Check {
         id: "LOG-2",
         statement: "If two logs have a record with the same offset and epoch, all earlier records are the same too.",
+        details: "",
         source: "Raft §5.3 (log matching); KIP-595; TLA+: NoLogDivergence",
         input: "a batch that is seen in a log twice",
     };

@@ -12,6 +12,7 @@ impl Promise for CheckpointAtLogStart {
     const CHECK: Check = Check {
         id: "SNAP-2",
         statement: "If a log starts above offset 0, there is a durable snapshot that ends at the log start offset or later.",
+        details: "",
         source: "KIP-630; Kafka's raft simulation: SnapshotAtLogStart",
         input: "a log that starts above offset 0",
     };

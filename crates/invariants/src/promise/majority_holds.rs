@@ -33,6 +33,9 @@ impl Promise for MajorityHolds {
         id: "LOG-3",
         statement: "A majority of the current voters has all records below the high watermark, even after a power loss, and a leader \
             commits no record before one of its own epoch.",
+        details: "The disks are examined at each commit, and at each power loss. One that a command has changed since the last \
+            commit counts as having the records. That a leader commits no record before one of its own epoch is a strict \
+            property.",
         source: "Raft §5.3; KIP-595; Kafka's raft simulation: MajorityReachedHighWatermark",
         input: "a leader with a high watermark",
     };

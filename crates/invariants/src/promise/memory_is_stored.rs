@@ -13,6 +13,7 @@ impl Promise for MemoryIsStored {
         id: "DUR-2",
         statement: "The epoch, the leader, the vote and the log end offset of a process are the same in its memory and in its \
             files.",
+        details: "",
         source: "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/QuorumState.java (durableTransitionTo)",
         input: "a process with a quorum-state file",
     };

@@ -38,6 +38,7 @@ impl Promise for MetadataVersionFirst {
         id: "BOOT-1",
         statement: "Once a controller is active and its first write is committed, the committed log or snapshot contains a \
             metadata.version record, and no other data record comes before it.",
+        details: "",
         source: "KIP-778; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java; KAFKA-20839",
         input: "a committed metadata record",
     };

@@ -20,6 +20,7 @@ impl Promise for MonotonicEpoch {
     const CHECK: Check = Check {
         id: "LDR-2",
         statement: "The epoch of a replica never decreases, in memory or on disk.",
+        details: "",
         source: "Raft §5.1; KIP-595; Kafka's raft simulation: MonotonicEpoch",
         input: "a second epoch or a restart",
     };

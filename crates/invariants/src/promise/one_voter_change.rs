@@ -75,6 +75,7 @@ impl Promise for OneVoterChange {
         id: "Q-1",
         statement: "A change adds or removes one voter, and a leader starts it only after the previous voter set is committed. \
             kraft.version 1 is committed together with a voter set.",
+        details: "",
         source: "KIP-853; Raft dissertation §4.1; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java",
         input: "a change of the voter set",
     };

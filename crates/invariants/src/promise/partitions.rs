@@ -85,6 +85,7 @@ impl Promise for Partitions {
         statement: "A leader is an unfenced member of the ISR, and only an unclean election takes it from outside the ISR and \
             the ELR; an ISR has no fenced member except its last one; a new leader has a higher leader epoch, and no \
             epoch decreases.",
+        details: "",
         source: "KIP-631; KIP-841; KIP-966",
         input: "a change of a partition",
     };

@@ -12,6 +12,7 @@ impl Promise for MemoryMatchesLog {
     const CHECK: Check = Check {
         id: "DUR-3",
         statement: "The voter set and the leader epochs that a replica knows are those of its log and its snapshot.",
+        details: "",
         source: "KIP-101; KIP-853",
         input: "a running replica",
     };
@@ -53,6 +54,8 @@ impl Promise for NoBusyLoop {
     const CHECK: Check = Check {
         id: "LIVE-5",
         statement: "No thread runs in a busy loop, and a raft thread does not poll without waiting.",
+        details: "A busy loop is 16,384 events within half a second, unless they are exchanges of messages. With `pedantic`, \
+            so is a raft thread that polls without waiting for more than 500 ms.",
         source: "4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClientDriver.java",
         input: "a running process",
     };
@@ -85,6 +88,9 @@ impl Promise for LeaderLasts {
     const CHECK: Check = Check {
         id: "LIVE-6",
         statement: "Without a fault or an operation, fewer than five elections take place within a minute.",
+        details: "Links and syncs above 100 ms, and a packet loss above 1 %, turn a storm into a warning, unless a setting \
+            explains it. Requests about metadata are no operations. An election without a winner counts only if all \
+            election timeouts are below 50 ms.",
         source: "KIP-595, and kraftsim's own limit",
         input: "an election without a fault in force",
     };

@@ -38,6 +38,7 @@ impl Promise for RequestsAreValidated {
         id: "RPC-1",
         statement: "Raft refuses a request if and only if its cluster, its epoch or its receiver is wrong. It grants no vote as a \
             leader, or to a candidate whose log is behind.",
+        details: "A voter may repeat its stored vote, whatever the logs are by then.",
         source: "KIP-595; KIP-853; KIP-996",
         input: "a raft request",
     };

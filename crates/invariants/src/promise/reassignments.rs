@@ -17,6 +17,7 @@ impl Promise for ReassignmentsAreSafe {
         statement: "A partition's replicas are on distinct brokers, and a new one is on a registered broker. A reassignment removes \
             replicas in a new leader epoch, and only when the added ones are in sync, or all remaining ones if it lowers the replication \
             factor. A cancellation that leaves no replica in sync is an unclean election.",
+        details: "",
         source: "KIP-455; KIP-704",
         input: "a new partition, or a reassignment",
     };
@@ -104,6 +105,7 @@ impl Promise for ReassignmentsEnd {
     const CHECK: Check = Check {
         id: "PART-4",
         statement: "A reassignment that does not lower the replication factor ends as soon as the added replicas are in sync.",
+        details: "It needs `pedantic`.",
         source: "KIP-455; KIP-860",
         input: "`pedantic`, and a reassignment",
     };

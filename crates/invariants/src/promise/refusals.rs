@@ -22,6 +22,7 @@ impl Promise for RefusalsAreTrue {
         statement: "A change of configs is not refused as unknown for an existing topic or a registered node, nor as invalid only \
             because the topic still has a config that Kafka has removed. A request for several topics with more than 10,000 partitions \
             in total is refused as a whole.",
+        details: "",
         source: "KIP-339; KIP-724; KIP-919; KAFKA-17870",
         input: "a change of configs that overlaps with no other request, or a request for too many partitions",
     };

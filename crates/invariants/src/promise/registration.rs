@@ -15,6 +15,7 @@ impl Promise for EpochsIdentifyProcesses {
         id: "BRK-4",
         statement: "A new process of a broker registers fenced and with a higher epoch, a process that registers again keeps its \
             epoch and its state, and a request with an earlier epoch is refused.",
+        details: "",
         source: "KIP-380; KIP-631; KIP-858",
         input: "a broker's registration",
     };

@@ -30,6 +30,7 @@ impl Promise for ReportedFeatures {
         id: "FEAT-1",
         statement: "The finalized features that a client sees are those of the committed log up to some offset; a node that does \
             not know them says so.",
+        details: "On a real node, it runs for each response with features.",
         source: "KIP-584; KAFKA-19964",
         input: "a node that reports its finalized features",
     };

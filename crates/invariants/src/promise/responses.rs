@@ -26,6 +26,7 @@ impl Promise for ResponsesAreTrue {
         statement: "Each item of a request about partitions, configs, ACLs, credentials, quotas or registrations has its whole \
             effect if it is confirmed, and none if it is refused or only validated. A refused feature update does not \
             raise kraft.version.",
+        details: "",
         source: "KIP-140; KIP-195; KIP-339; KIP-546; KIP-554; KIP-584; KIP-631; KIP-966",
         input: "such a request that overlaps with no other",
     };

@@ -54,6 +54,7 @@ impl Promise for ResponsesMatchLog {
         id: "LIN-1",
         statement: "A change that was confirmed to an administrator is committed, and a change that was refused is never \
             committed.",
+        details: "",
         source: "KIP-853; KIP-584; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java",
         input: "a confirmed or refused change of voters, features or topics",
     };

@@ -27,6 +27,7 @@ impl Promise for SessionsAreKept {
         id: "BRK-5",
         statement: "A broker is unfenced only after a heartbeat that shows that it has caught up. It is then fenced, or replaced by \
             a new process, only at its own request or after its session has expired.",
+        details: "",
         source: "KIP-631",
         input: "a broker that is unfenced",
     };
@@ -114,6 +115,8 @@ impl Promise for SessionsEnd {
         id: "BRK-7",
         statement: "A broker that sends no heartbeats is fenced within two session timeouts, and a fenced broker that sends none \
             does not keep a new process from registering. No broker is fenced while its heartbeat waits at the controller.",
+        details: "It needs `pedantic`. Its time limits are checked once a second, unless the process or one of its threads is \
+            paused.",
         source: "KIP-631",
         input: "`pedantic`, and a registered broker",
     };

@@ -39,6 +39,7 @@ impl Promise for SingleLeader {
         id: "LDR-1",
         statement: "Each epoch has at most one leader, and each replica has at most one durable vote per epoch, which \
             survives a restart.",
+        details: "",
         source: "Raft §5.2 (election safety); KIP-595; Kafka's raft simulation: SingleLeader",
         input: "a leader or a vote",
     };

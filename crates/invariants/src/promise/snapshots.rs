@@ -29,6 +29,7 @@ impl Promise for SnapshotsAreUsed {
     const CHECK: Check = Check {
         id: "SNAP-5",
         statement: "If there is a snapshot, a new listener and a replica with an empty log begin with it.",
+        details: "",
         source: "KIP-630",
         input: "a snapshot",
     };
@@ -107,6 +108,8 @@ impl Promise for SnapshotsContinue {
         id: "SNAP-6",
         statement: "A process writes a snapshot within twice the configured bytes or time, and deletes old ones if its log is \
             larger than the retention.",
+        details: "The bytes are counted once a second, before a kill, and when the run ends. The time limit is not checked \
+            while the process or one of its threads is paused.",
         source: "KIP-630; KIP-876",
         input: "a process that has loaded metadata",
     };

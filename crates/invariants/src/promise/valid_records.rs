@@ -21,6 +21,8 @@ impl Promise for RecordsApply {
         id: "META-1",
         statement: "A record changes or removes only what exists, and creates only what does not: a topic with a new name and id, \
             the next partition of a topic, an ACL, or the next producer ids.",
+        details: "If a controller that has been active has other metadata than the committed log, its wrong decisions are \
+            skipped until it restarts.",
         source: "KIP-516; KIP-631; KIP-730; KIP-801",
         input: "a committed metadata record",
     };
@@ -93,6 +95,7 @@ impl Promise for RecordsAreValid {
         id: "META-2",
         statement: "A new partition has a leader. A stored ACL has a principal of the form type:name and no wildcard code, a quota \
             is positive, and a credential that an administrator sets has 4096 to 16384 iterations.",
+        details: "",
         source: "KIP-11; KIP-140; KIP-546; KIP-554",
         input: "a new partition, ACL, quota or credential",
     };
@@ -149,6 +152,7 @@ impl Promise for ChangesAreNeeded {
     const CHECK: Check = Check {
         id: "META-3",
         statement: "A change of a partition changes more than its epochs.",
+        details: "It needs `pedantic`.",
         source: "KIP-631",
         input: "`pedantic`, and a change of a partition",
     };

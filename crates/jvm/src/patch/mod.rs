@@ -1,5 +1,11 @@
 //! Finds the lines that a patch changes, and measures which of them the JVMs execute.
 //!
+//! * Removed code counts as one line, with the baseline's number. It is executed if a run comes to the place where it was.
+//! * A removed guard, such as `if (…) return`, is executed only if its condition held. Only the baseline can show that,
+//!   so it then runs every seed. A guard inside a removed call is not recognised.
+//! * Moved code and renumbered anonymous classes count as changes, and so can the differences between two compilers. Shifted lines do not.
+//! * Without line numbers (`javac -g:none`), each changed method counts as one line.
+//!
 //! Reading order: `alignment` pairs the instructions of two versions of a method. `method_diff` turns the unpaired ones into changed
 //! lines, with the probes that show their execution. `class_diff` does that for each method of a class. `probes` inserts the probes.
 

@@ -2,6 +2,15 @@
 //!
 //! Any fix can make an unrelated failure vanish by changing the schedule. So the bug must have left damage earlier in the run that
 //! [can lead to](invariants::Symptom::can_lead_to) the failure, or the coincidence must be ruled out in another way.
+//!
+//! | what the bug has done | what it can explain afterwards |
+//! |---|---|
+//! | The replicas disagree on the log, the leader or the voters. | any failure |
+//! | A node has wrong metadata. | other wrong metadata, a wrong response, a failed replay, a node that stays behind |
+//! | A partition has a wrong leader, ISR or ELR. | another such state, a partition that does not recover |
+//! | anything else, such as an exit or a resignation | a wait that runs out, if other schedules show that the bug causes it |
+//!
+//! A fix that leaves the schedule as it is cannot help by chance, so these limits do not apply to it.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

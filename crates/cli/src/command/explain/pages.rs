@@ -202,6 +202,7 @@ pub(super) fn invariants(entries: &[(&str, &str, &str)]) -> Topic {
         let kind = Invariants::kind(id).map(invariants::CheckKind::name);
         pages.push(
             titled(id, description)
+                .with_all(Invariants::details(id).map(|details| Block::step("checked", details)))
                 .with(Block::step("if violated", harm))
                 .with_all(kind.map(|kind| Block::step("kind", kind)))
                 .with(Block::step("source", source)),
