@@ -1,5 +1,9 @@
 //! Runs many seeds of any profile, and merges their results. It prints nothing.
 //!
+//! A *campaign* is a range of seeds of one profile. Each seed is independent of the others, so threads and machines can share the range
+//! in any way, and a campaign can stop and resume. A *shard* is the stored result of one part. The *gate* runs the same seeds on two
+//! builds of Kafka, and decides which failures a patch has introduced.
+//!
 //! Reading order: [`ProfileKind`] (the profiles), [`Campaign`] (what a seed runs), [`SeedResult`], [`Summary`] (any set of seeds;
 //! merging is associative and commutative, so the result does not depend on threads or machines), [`Runner`] (threads and time
 //! limits), [`Ledger`] (the files of `--resume` and `--coverage`), [`shard`] (one campaign on many machines), [`Gate`] (the

@@ -1,5 +1,9 @@
 //! Reads users' files with size limits, and writes output files safely.
 //!
+//! The simulator does no I/O, so the files that a command reads or writes pass through here. An input can be huge, damaged or hostile,
+//! and so every size is compared with a limit before it is read. An output can hold secrets or meet a file of the user's, and so it goes
+//! to a new place, unless the command is meant to replace that file.
+//!
 //! Reading order: [`limits`]; [`archive`]; [`scenarios`] and [`loader`] (scenario files, and the files that they load);
 //! [`inspect`] and [`json`] (the content of metadata files); [`new_folder`] (output files and
 //! folders); [`format_version`] (the version of stored formats); [`symptom`] (Kafka's errors).

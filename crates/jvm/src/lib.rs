@@ -1,5 +1,9 @@
 //! Runs real Kafka classes in a JVM, as nodes of the simulated cluster. The API of this crate is not stable.
 //!
+//! A *real node* is a controller whose code is Kafka's own, from a release or from a patched build. It has no threads, sockets or clock
+//! of its own. The simulator sends it each event over a pipe, and gets back its messages and its file operations. So it meets the same
+//! faults and invariants as a modelled node, and a seed repeats its run. Unlike a modelled node, it cannot be cloned.
+//!
 //! Reading order:
 //!
 //! * [`Jars`] is a build of Kafka, and starts its nodes.

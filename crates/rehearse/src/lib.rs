@@ -1,5 +1,13 @@
 //! Simulates starts, restarts and upgrades on copies of real Kafka directories. A node or file is "given" if it is part of that input.
 //!
+//! A scenario begins with empty disks, so its invariants know every record that was ever committed. A real cluster has a past that nobody
+//! observed. So this crate first takes an *inventory* of all that the given files hold, and then measures each simulated step against
+//! it: whatever the cluster no longer has is a *loss*.
+//!
+//! A *plan* is the given nodes and a list of steps. It runs with many seeds, because a few milliseconds decide which node leads. The
+//! *verdict* combines those runs with the contradictions between the files. A *diagnosis* explains why the files do not give a working
+//! quorum, and offers the recovery procedures that worked on copies of them.
+//!
 //! Reading order: [`Plan`] and its [`Step`]s (what to rehearse), [`rehearse`] (runs a plan with
 //! one seed), [`Rehearsal`] (the result), [`Inventory`] (the given data), [`Loss`], [`Audit`] and [`Messages`] (lost data),
 //! [`QuorumFacts`] (voters and finalized features). [`planning`] makes plans from scenario commands, and [`Runs`] takes
